@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { constants } from "node:os";
 import { dirname, join } from "node:path";
@@ -12,14 +13,9 @@ import { fileURLToPath } from "node:url";
  * @param {string} launcherVariable tells the other process who started it
  */
 export function runOnBundledNode(name, script, launcherVariable) {
-  let node;
-  try {
-    const require = createRequire(import.meta.url);
-    node = join(dirname(require.resolve("node/package.json")), "bin", "node");
-  } catch {
-    console.error(
-      `${name}: Node ${process.versions.node} can't run TypeScript: use Node 24, or run "npm ci"`,
-    );
+  const { node, advice } = findBundledNode();
+  if (node === undefined) {
+    console.error(`${name}: Node ${process.versions.node} can't run TypeScript: use Node 24, or ${advice}`);
     process.exit(1);
   }
   const child = spawn(node, [fileURLToPath(script), ...process.argv.slice(2)], {
@@ -40,4 +36,17 @@ export function runOnBundledNode(name, script, launcherVariable) {
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);
   });
+}
+
+/** @returns {{ node?: string, advice?: string }} the path of the program, or how to install it */
+function findBundledNode() {
+  let folder;
+  try {
+    folder = dirname(createRequire(import.meta.url).resolve("node/package.json"));
+  } catch {
+    return { advice: 'run "npm ci"' };
+  }
+  const node = join(folder, "bin", "node");
+  if (existsSync(node)) return { node };
+  return { advice: 'run "npm rebuild node --ignore-scripts=false", because npm ran no install scripts' };
 }
