@@ -1,4 +1,7 @@
 import { configDefaults, defineConfig } from "vitest/config";
+import { prepareTests, sharedSettings } from "../proto/testing/prepare-tests.ts";
+
+prepareTests();
 
 /** The tests of each mode. All other tests run with `npm test`. */
 const modes: Readonly<Record<string, string>> = {
@@ -31,12 +34,11 @@ export default defineConfig(({ mode }) => {
   const suffix = [files && mode, part].flatMap((name) => (name ? [`-${name}`] : [])).join("");
   return {
     test: {
+      ...sharedSettings,
       include: part === "alone" ? aloneFaults : [files ?? "**/*.test.ts"],
       exclude: [...configDefaults.exclude, ...others, ...(part === "beside" ? aloneFaults : [])],
-      // Long timeouts for a busy machine. A normal run needs a fraction of them.
       testTimeout: 180_000,
       hookTimeout: 180_000,
-      expect: { poll: { timeout: 60_000 } },
       // Most of the time is spent waiting for elections and starts, even with two cores.
       maxWorkers: files === undefined || mode === "kubernetes" || part === "beside" ? 2 : 1,
       maxConcurrency: Number(process.env.RSTORE_CLUSTER_LANES ?? lanes[mode] ?? 3),

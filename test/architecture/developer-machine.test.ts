@@ -1,0 +1,64 @@
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { isPassedToTests } from "@rstore/proto/testing/prepare-tests";
+import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
+import { isTest, loadSources, readRepositoryFile, repositoryRoot } from "./source-tree.ts";
+
+const tests = loadSources(["proto", "replica", "client", "operator", "charts", "test"]).filter(({ path }) =>
+  isTest(path),
+);
+
+describe("the variables of a developer's shell", () => {
+  it("don't reach tests if they configure a program", () => {
+    const ofReplica = Object.keys(configSchema.shape).map(environmentName);
+    const ofOthers = ["RSTORE_ENDPOINTS", "RSTORE_USER", "ETCDCTL_ENDPOINTS", "ETCD_DATA_DIR", "AWS_PROFILE"];
+    expect([...ofReplica, ...ofOthers].filter(isPassedToTests)).toEqual([]);
+  });
+
+  it("reach tests that read them: add new ones to proto/testing/prepare-tests.ts", () => {
+    const read = tests.flatMap(({ text }) => text.match(/(?<=process\.env\.)RSTORE_\w+/g) ?? []);
+    const documented = ["CONTRIBUTING.md", "docs/testing.md"].flatMap(
+      (path) => readRepositoryFile(path).match(/\bRSTORE_\w+/g) ?? [],
+    );
+    // Only .ci/kubernetes reads RSTORE_KUBE.
+    expect([...read, ...documented].filter((name) => !isPassedToTests(name))).toEqual(["RSTORE_KUBE"]);
+  });
+});
+
+it("turbo repeats cached tests when a document that they read has changed", () => {
+  const { tasks } = JSON.parse(readRepositoryFile("turbo.json")) as {
+    tasks: Record<string, { readonly cache?: boolean; readonly inputs?: readonly string[] }>;
+  };
+  const unseen = tests.flatMap(({ path, text }) => {
+    const { cache = true, inputs = [] } = tasks[`@rstore/${path.split("/")[0]}#test`] ?? {};
+    return [...text.matchAll(/new URL\("(\.\.\/[^"]+\.md)"/g)]
+      .map(([, relative]) => posix.join("$TURBO_ROOT$", posix.dirname(path), relative!))
+      .filter((document) => cache && !inputs.some((input) => posix.matchesGlob(document, input)))
+      .map((document) => `${path} reads ${document}`);
+  });
+  expect(unseen).toEqual([]);
+});
+
+it("npm installs the project's Node.js also with NODE_ENV=production", () => {
+  // npm passes its settings on to scripts, and so to this test.
+  const env = { PATH: process.env.PATH, NODE_ENV: "production" };
+  const { stdout } = spawnSync("npm", ["ls", "--depth=0", "node"], { cwd: repositoryRoot, env });
+  expect(String(stdout)).toMatch(/ node@\d+/);
+});
+
+it("a program says how to get the project's Node.js if npm ran no install scripts", () => {
+  const folder = scratchDirectory("no-scripts");
+  onTestFinished(() => removeScratch(folder));
+  mkdirSync(join(folder, "node_modules/node"), { recursive: true });
+  writeFileSync(join(folder, "node_modules/node/package.json"), "{}");
+  copyFileSync(join(repositoryRoot, "replica/bin/bundled-node.js"), join(folder, "bundled-node.mjs"));
+  const script = `(await import("./bundled-node.mjs")).runOnBundledNode("rstore", import.meta.url, "LAUNCHER")`;
+  const { status, stderr } = spawnSync(process.execPath, ["--input-type=module", "--eval", script], {
+    cwd: folder,
+  });
+  expect(String(stderr)).toMatch(/^rstore: .* run "npm rebuild node --ignore-scripts=false", because/);
+  expect(status).toBe(1);
+});
