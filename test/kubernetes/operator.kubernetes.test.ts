@@ -4,7 +4,7 @@ import { comesBackFromBackups } from "./scenarios/backups.ts";
 import { everyValueCounts, isAccepted, lintsClean, refusesValues, wrongValues } from "./scenarios/chart.ts";
 import { keepsClaimsFromOthers } from "./scenarios/claims.ts";
 import { changesOverToTls, moments, survivesItsOperators } from "./scenarios/crashes.ts";
-import { keepsWhatOldDefinitionHides } from "./scenarios/definition.ts";
+import { keepsWhatOldDefinitionHides, pausesStoreThatLostFields } from "./scenarios/definition.ts";
 import { comesBackOnKeptVolumes, letsNamespaceGo, letsOwnNamespaceGo } from "./scenarios/deletion.ts";
 import { putsDriftRight } from "./scenarios/drift.ts";
 import { followsEditsUnderWay } from "./scenarios/edits.ts";
@@ -170,6 +170,9 @@ describe("an operator with rights to all namespaces", { timeout: 600_000 }, () =
 describe("an older definition that is installed over a running store", { timeout: 600_000 }, () => {
   it("changes nothing, and hidden fields come back with the right one", () =>
     keepsWhatOldDefinitionHides(world));
+
+  it("pauses a store that was written meanwhile, until its manifest is applied again", () =>
+    pausesStoreThatLostFields(world));
 });
 
 describe("the operator's rights in the chart", { timeout: 60_000 }, () => {

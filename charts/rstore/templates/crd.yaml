@@ -1689,6 +1689,20 @@ spec:
                 ignoredRestart:
                   description: A restart request (kubectl.kubernetes.io/restartedAt) from before operators supported them. It is ignored.
                   type: string
+                lostFields:
+                  description: Fields that an older CustomResourceDefinition removed from this generation of the spec. The store is paused until the next edit of its spec.
+                  type: object
+                  properties:
+                    generation:
+                      type: integer
+                      format: int64
+                    names:
+                      type: array
+                      items:
+                        type: string
+                  required:
+                    - generation
+                    - names
                 change:
                   type: object
                   properties:

@@ -12,15 +12,15 @@ it("finds fields that somebody has set and that the spec lacks, at any depth and
   const tls = { "f:tls": { "f:clients": {} } };
   const managed = { ...tls, "f:replicas": {}, "f:pod": { "f:runAs": {}, "f:labels": { "f:team": {} } } };
   const store = storeWith({ replicas: 3, pod: { labels: { team: "blue" } } }, managed, tls);
-  expect(missingFields(store)).toEqual([["tls"], ["pod", "runAs"]]);
+  expect(missingFields(store, "spec")).toEqual([["tls"], ["pod", "runAs"]]);
 });
 
 it("finds none in a whole spec, in lists, and without managers", () => {
   const roles = { 'k:{"name":"a"}': { ".": {}, "f:name": {} }, 'v:"b"': {} };
-  expect(missingFields(storeWith({ access: { roles: [] } }, { "f:access": { "f:roles": roles } }))).toEqual(
-    [],
-  );
-  expect(missingFields(storeWith({ paused: false }, { "f:paused": {} }))).toEqual([]);
+  expect(
+    missingFields(storeWith({ access: { roles: [] } }, { "f:access": { "f:roles": roles } }), "spec"),
+  ).toEqual([]);
+  expect(missingFields(storeWith({ paused: false }, { "f:paused": {} }), "spec")).toEqual([]);
   const { metadata, ...rest } = storeWith({});
-  expect(missingFields({ ...rest, metadata: { name: metadata.name } })).toEqual([]);
+  expect(missingFields({ ...rest, metadata: { name: metadata.name } }, "spec")).toEqual([]);
 });

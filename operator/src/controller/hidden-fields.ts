@@ -10,7 +10,7 @@ export const upgradeDefinition =
 export class HiddenFieldsError extends Error {
   constructor(fields: readonly string[]) {
     super(
-      `the CustomResourceDefinition is older than the operator, and the API server hides ${fields.join(" and ")}. The operator leaves the store as it is until the definition is upgraded. Don't edit the store before, since the hidden fields would be lost: ${upgradeDefinition}`,
+      `the CustomResourceDefinition is older than the operator, and the API server hides ${fields.join(" and ")}. The operator leaves the store as it is, and its status is outdated. An edit of the store would remove the hidden fields. First upgrade the definition with the operator's chart: ${upgradeDefinition}`,
     );
     this.name = "HiddenFieldsError";
   }
@@ -21,7 +21,7 @@ export class HiddenFieldsError extends Error {
  * and come back with the right definition, unless something writes the resource before.
  */
 export async function assertWholeSpec(client: KubeClient, resource: ReplicatedStore): Promise<void> {
-  const fields = missingFields(resource);
+  const fields = missingFields(resource, "spec");
   if (fields.length === 0) return;
   // A dry run, in which only the names of the fields count.
   const probe = { ...resource, spec: objectWith(fields) } as unknown as CustomObject;
@@ -35,10 +35,10 @@ export async function assertWholeSpec(client: KubeClient, resource: ReplicatedSt
 
 type Path = readonly string[];
 
-/** Fields of the spec that somebody has set, and that the spec lacks. */
-export function missingFields({ metadata, spec }: ReplicatedStore): readonly Path[] {
-  const found = (metadata.managedFields ?? []).flatMap(({ fieldsV1 }) =>
-    missingIn(spec, fieldsOf(fieldsV1).get("spec"), []),
+/** Fields of the spec or the status that somebody has set, and that the resource lacks. */
+export function missingFields(resource: ReplicatedStore, part: "spec" | "status"): readonly Path[] {
+  const found = (resource.metadata.managedFields ?? []).flatMap(({ fieldsV1 }) =>
+    missingIn(resource[part], fieldsOf(fieldsV1).get(part), []),
   );
   return [...new Map(found.map((path) => [path.join("."), path])).values()];
 }

@@ -3,6 +3,7 @@ import { createReconciler } from "../../testing/create-reconciler.ts";
 import { FakeClock } from "../../testing/fake-clock.ts";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
+import type { StatusManner } from "../kube/kube-client.ts";
 import { KubeError } from "../kube/kube-error.ts";
 import type { V1Secret } from "../kube/objects.ts";
 
@@ -265,3 +266,23 @@ it.each(["turn", "leave"] as const)(
     expect(finalizers()).toEqual([]);
   },
 );
+
+it("a store that has lost spec.backup to an older definition is paused until its spec is edited", async () => {
+  const fieldsV1 = { "f:spec": { "f:backup": {} }, "f:status": { "f:ignoredRestart": {} } };
+  const metadata = { ...resource.metadata, generation: 1, managedFields: [{ fieldsV1 }] };
+  const { client, read, status, turn } = await createWorld({ metadata });
+  const replace = client.replaceStatus.bind(client);
+  client.replaceStatus = async (object, how?: StatusManner) => (how?.isDryRun ? object : replace(object));
+  for (const _ of [1, 2]) await turn();
+  expect(status()?.conditions?.slice(1)).toMatchObject([
+    { reason: "Paused", message: expect.stringMatching(/^the store is paused/) },
+    { reason: "OldDefinition", message: expect.stringContaining("has lost spec.backup.") },
+  ]);
+  expect(read("StatefulSet")).toBeUndefined();
+  expect(status()?.backup, "marks the pod for backups as the operator's to remove").toEqual({});
+
+  Object.assign(read("ReplicatedStore")!.metadata!, { generation: 2 });
+  await turn();
+  expect(read("StatefulSet")).toBeDefined();
+  expect(status()?.lostFields).toBeUndefined();
+});

@@ -8,7 +8,6 @@ import type { Logger } from "../log.ts";
 import { drawClusterId } from "../member/member-id.ts";
 import type { ReplicaAddress } from "../member/replica-client.ts";
 import type { PlanInput } from "../plan/observation.ts";
-import type { Finding } from "../plan/outcome.ts";
 import { type Plan, plan } from "../plan/plan.ts";
 import type { Step } from "../plan/step.ts";
 import { act } from "../platform/kubernetes/act.ts";
@@ -34,8 +33,9 @@ import { notObservedStatus } from "../status/not-observed.ts";
 import { statusFrom } from "../status/status.ts";
 import { hasFinalizer, isNamespaceEnding, withFinalizer, withoutFinalizer } from "./finalizer.ts";
 import { grantAccess } from "./grant-access.ts";
-import { assertWholeSpec, HiddenFieldsError, upgradeDefinition } from "./hidden-fields.ts";
+import { assertWholeSpec, HiddenFieldsError } from "./hidden-fields.ts";
 import { logConditions } from "./log-conditions.ts";
+import { findLostFields, findOldDefinition, type LostFields } from "./lost-fields.ts";
 import { reachedEvents } from "./reached-events.ts";
 import { isExpected, lastingFailureFrom, refusalFrom } from "./refusal.ts";
 import { isChangeRefused } from "./refused-change.ts";
@@ -69,8 +69,11 @@ export interface ReconcilerParts {
   readonly gone: (store: StoreName, uid: string) => void;
 }
 
-/** With the `version` of the replicas, if all have the same. */
-type Observed = ActContext & { readonly version: string | undefined };
+type Observed = ActContext & {
+  /** Of the replicas, if all have the same. */
+  readonly version: string | undefined;
+  readonly lostFields: LostFields | undefined;
+};
 
 /**
  * A later step needs a new plan. Together with the longest duration of a call, this is well below the time after
@@ -189,7 +192,7 @@ export class Reconciler {
 
   /** @param read objects from an earlier reconcile that are still current; absent: they are read now */
   async #observe(of: Store, resource: ReplicatedStore, read?: StoreObjects): Promise<Observed> {
-    const { client, images, operator, nowMs, mayAct, events, log, addressOf = replicaAddress } = this.#parts;
+    const { client, images, operator, nowMs, events, log, addressOf = replicaAddress } = this.#parts;
     const memory = this.#memories.of(of);
     const { outages, readEvents, removed, handovers, applied } = memory;
     const plannedMs = nowMs();
@@ -198,13 +201,11 @@ export class Reconciler {
     });
     const image = resolvedImage(of.spec, status.current.image, images);
     const objects = read ?? (await readStoreObjects(client, of, resource));
-    const assertMayAct = (): void => {
-      if (!mayAct()) throw new StepOutdatedError("another operator may be the leader by now");
-      if (nowMs() - plannedMs > planLivesMs) throw new StepOutdatedError("the plan is too old");
-    };
+    const assertMayAct = (): void => this.#assertMayAct(plannedMs);
     const acting = { client, nowMs: plannedMs, assertMayAct };
+    const lostFields = findLostFields(of, objects);
     const { store, findings } = await secureStore(
-      { ...acting, store: of },
+      { ...acting, store: lostFields === undefined ? of : { ...of, spec: { ...of.spec, paused: true } } },
       { objects, isResting: read !== undefined, addressOf, image: image.resolved },
       memory,
     );
@@ -253,7 +254,7 @@ export class Reconciler {
       drawnClusterId: drawClusterId(),
       addressOf,
       administrator: memory.certificates?.administrator,
-      findings: [...findings, ...backup.findings, ...findOldDefinition(memory.droppedField)],
+      findings: [...findOldDefinition(lostFields, memory.droppedField), ...findings, ...backup.findings],
       strangerMet: (slot, { name, peerUrl }) => {
         log.record("replica.stranger", { store: nameOf(store), slot, name, peerUrl });
       },
@@ -273,6 +274,7 @@ export class Reconciler {
       drift,
       status,
       version: running,
+      lostFields,
       removed,
       handovers,
       memberIn: (slot) => memberIn(store, slot),
@@ -282,6 +284,12 @@ export class Reconciler {
         await client.mergePatch(refOf(store.namespace, store.name), withoutFinalizer(resource));
       },
     };
+  }
+
+  #assertMayAct(plannedMs: number): void {
+    const { mayAct, nowMs } = this.#parts;
+    if (!mayAct()) throw new StepOutdatedError("another operator may be the leader by now");
+    if (nowMs() - plannedMs > planLivesMs) throw new StepOutdatedError("the plan is too old");
   }
 
   /** Reports a lasting refusal in status, and once as an Event. */
@@ -362,12 +370,15 @@ export class Reconciler {
     for (const event of reachedEvents(before, status.current, input.now)) void context.event(event);
   }
 
-  #nextStatus(planned: Plan, { store, objects, status, input, version: running }: Observed): StatusChange {
+  #nextStatus(planned: Plan, observed: Observed): StatusChange {
+    const { store, objects, status, input, version: running, lostFields } = observed;
     const image = resolvedImage(store.spec, status.current.image, this.#parts.images);
     const volumeSize = smallestVolumeSize(objects) ?? status.current.volumeSize;
     const next = statusFrom(input, planned, status.current);
     // `backup` is written together with `lastObservedTime`, at most once a minute.
-    const { backup, lastObservedTime } = status.current;
+    // It is lost together with `spec.backup`, and without it the pod for backups would never be removed.
+    const { backup = lostFields?.names.includes("spec.backup") ? {} : undefined, lastObservedTime } =
+      status.current;
     const isObservedAnew = next.lastObservedTime !== lastObservedTime || backup?.newestTime === undefined;
     return {
       ...next,
@@ -377,6 +388,7 @@ export class Reconciler {
       version: running,
       volumeSize,
       ignoredRestart: ignoredRestart(objects),
+      lostFields,
     };
   }
 
@@ -414,12 +426,6 @@ export class Reconciler {
 
 function describe({ kind, reason }: Step): string {
   return `${kind} ${reason}`;
-}
-
-function findOldDefinition(droppedField: string | undefined): readonly Finding[] {
-  if (droppedField === undefined) return [];
-  const message = `the CustomResourceDefinition is older than the operator, and ${droppedField} is lost. Newer fields of the spec may be lost, too, such as tls and backup. Upgrade it with the operator's chart, and then apply the store's manifest again: ${upgradeDefinition}`;
-  return [{ level: "trouble", reason: "OldDefinition", message }];
 }
 
 /**

@@ -112,7 +112,10 @@ function planAll(view: View): Outcome {
  * voter.
  */
 function planPaused(view: View): Outcome {
-  const message = "spec.paused is set: only the disruption budget is updated";
+  // A spec that has lost fields pauses the store without `spec.paused`.
+  const isDefinitionOld = view.input.findings?.some(({ reason }) => reason === "OldDefinition") === true;
+  const cause = isDefinitionOld ? "the store is paused" : "spec.paused is set";
+  const message = `${cause}: only the disruption budget is updated`;
   return {
     steps: view.input.status.clusterId === undefined ? [] : planBudget(view),
     findings: [progress("Paused", message)],

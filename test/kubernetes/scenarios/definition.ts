@@ -14,10 +14,7 @@ import type { World } from "../world.ts";
  * operator starts anew, and the right definition brings the field back.
  */
 export async function keepsWhatOldDefinitionHides(world: World): Promise<void> {
-  const released = checkOutReleased();
-  if (released === undefined) throw new Error("this checkout has no history: fetch all commits");
-  const chart = join(released, "charts/rstore");
-  const old = await helm("template", "old", chart, "--show-only=templates/crd.yaml");
+  const old = await releasedDefinition();
   await Site.use(world, "definition", {}, async (site) => {
     const { kubectl, admin } = world;
     const { namespace, store: name } = site;
@@ -47,6 +44,48 @@ export async function keepsWhatOldDefinitionHides(world: World): Promise<void> {
     await site.apply({ ...spec, replicas: 3 });
     expect(await site.expectWhole(3)).toMatchObject({ clusterId });
   });
+}
+
+/**
+ * Any write under the definition of 0.1.0 removes `spec.tls`, and the right definition then fills in `Disabled`. The
+ * store keeps its TLS until its manifest is applied again.
+ */
+export async function pausesStoreThatLostFields(world: World): Promise<void> {
+  const old = await releasedDefinition();
+  await Site.use(world, "lost-fields", {}, async (site) => {
+    const { kubectl, admin } = world;
+    const { namespace, store: name } = site;
+    await site.startOperator();
+    const spec = { replicas: 1, tls: { clients: "Optional" }, auditLog: "Keys" } as const;
+    await site.apply(spec);
+    await site.settled(1);
+    const generation = async () =>
+      (await admin.read<V1StatefulSet>("statefulsets", { namespace, name }))?.metadata?.generation;
+    const before = await generation();
+
+    site.audit.mayBeWrong = /fieldValidation=Strict/;
+    await kubectl.applyText(old);
+    try {
+      await eventually("the API server to hide the field", async () => !("tls" in (await site.read()).spec));
+      await kubectl.run("annotate", "--namespace", namespace, "rstore", name, "note=edited");
+    } finally {
+      await kubectl.apply(customResourceDefinition());
+    }
+    const isReported = async () => (await site.read()).status?.summary === "OldDefinition";
+    await eventually("the loss to be reported", isReported, { timeoutMs: settleMs });
+    const { status } = await site.read();
+    expect(status?.lostFields?.names).toEqual(["spec.auditLog", "spec.tls.clients"]);
+
+    await site.apply(spec);
+    expect((await site.settled(1)).lostFields).toBeUndefined();
+    expect(await generation()).toBe(before);
+  });
+}
+
+async function releasedDefinition(): Promise<string> {
+  const released = checkOutReleased();
+  if (released === undefined) throw new Error("this checkout has no history: fetch all commits");
+  return helm("template", "old", join(released, "charts/rstore"), "--show-only=templates/crd.yaml");
 }
 
 /** Waits until the operator has said that it leaves the store as it is. */

@@ -32,8 +32,8 @@ const progressing = {
   Settled: { meaning: "Nothing is in progress." },
   Paused: {
     meaning:
-      "`spec.paused` is set. The operator reports, and changes nothing but the [budget for drains](../guide/running.md#pause).",
-    action: "Set it to false.",
+      "`spec.paused` is set, or the spec has lost fields (`OldDefinition`). The operator reports, and changes nothing but the [budget for drains](../guide/running.md#pause).",
+    action: "Set `spec.paused` to false, or do what `Degraded` says.",
   },
   WaitingForBlankDisks: {
     meaning: "Before the operator bootstraps a cluster, every replica has to report an empty disk.",
@@ -277,9 +277,9 @@ const degraded = {
   },
   OldDefinition: {
     meaning:
-      "The CustomResourceDefinition is older than the operator, for instance since the chart is installed with `crds.install=false`, or since an older release installed its own. The API server drops newer fields, such as `spec.tls` and `spec.backup`, from what is applied. Of stores that have such fields it hides them: then the operator changes nothing, the reason comes as an Event, and the status stays as it was.",
+      "The CustomResourceDefinition is older than the operator, for instance since the chart is installed with `crds.install=false`, or since an older release installed its own. The API server drops newer fields, such as `spec.tls` and `spec.backup`, from what is applied. Of stores that have such fields it hides them: then the operator changes nothing, the reason comes as an Event, and the status stays as it was. A store that was written meanwhile has lost these fields, and is paused until the next edit of its spec.",
     action:
-      "Run the command in the message, with the chart of the operator's version. Hidden fields are back then, and the operator goes on. If the store was applied or edited meanwhile, apply its manifest again.",
+      "Upgrade the definition with the chart of the operator's version. If the store has lost fields, then apply its manifest again. See [An older definition](../guide/install.md#an-older-definition).",
   },
   Refused: {
     meaning:

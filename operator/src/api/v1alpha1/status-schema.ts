@@ -111,6 +111,12 @@ export const statusSchema = z
       .describe(
         "A restart request (kubectl.kubernetes.io/restartedAt) from before operators supported them. It is ignored.",
       ),
+    lostFields: z
+      .object({ generation: count, names: z.array(z.string()) })
+      .optional()
+      .describe(
+        "Fields that an older CustomResourceDefinition removed from this generation of the spec. The store is paused until the next edit of its spec.",
+      ),
     change: changeSchema.optional(),
     scaleOut: z
       .object({

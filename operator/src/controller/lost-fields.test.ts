@@ -1,0 +1,54 @@
+import { expect, it } from "vitest";
+import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
+import type { V1Pod } from "../kube/objects.ts";
+import { storeFrom } from "../platform/kubernetes/store.ts";
+import { findLostFields, type LostFields } from "./lost-fields.ts";
+
+interface Given {
+  /** Fields of the spec that somebody has set. */
+  readonly managed?: object;
+  readonly status?: ReplicatedStore["status"];
+  readonly clientTls?: string;
+}
+
+/** Of a store in generation 4 whose spec has only defaults. */
+function lostFields({ managed = {}, status = {}, clientTls = "off" }: Given): LostFields | undefined {
+  const managedFields = [{ fieldsV1: { "f:spec": managed, "f:status": { "f:ignoredRestart": {} } } }];
+  const resource: ReplicatedStore = {
+    apiVersion: "rstore.dev/v1alpha1",
+    kind: "ReplicatedStore",
+    metadata: { name: "demo", generation: 4, managedFields },
+    spec: { tls: { clients: "Disabled", metrics: "Disabled" } },
+    status,
+  };
+  const env = [{ name: "RSTORE_CLIENT_TLS", value: clientTls }];
+  const pods = new Map<number, V1Pod>([[0, { spec: { containers: [{ name: "replica", env }] } }]]);
+  return findLostFields(storeFrom(resource), { resource, statefulSet: undefined, pods });
+}
+
+const backup = { "f:backup": {} };
+
+it("finds removed fields, and TLS that the pods have and the spec has lost", () => {
+  expect(lostFields({ managed: backup, clientTls: "required" })).toEqual({
+    generation: 4,
+    names: ["spec.backup", "spec.tls.clients"],
+  });
+});
+
+it("finds none if a person switches TLS off, or an admission webhook removes a field", () => {
+  const status = { ignoredRestart: "" };
+  expect(lostFields({ managed: backup, clientTls: "required", status })).toBeUndefined();
+});
+
+it("finds none if the loss changes nothing, as after the way back to 0.1.0 and a new upgrade", () => {
+  expect(lostFields({ managed: { "f:tls": { "f:members": {}, "f:clients": {} } } })).toBeUndefined();
+});
+
+it("a recorded loss lasts until the next edit of the spec, also if the fields stay absent", () => {
+  const recordedAt = (generation: number) => ({
+    ignoredRestart: "",
+    lostFields: { generation, names: ["spec.backup"] },
+  });
+  expect(lostFields({ managed: backup, status: recordedAt(4) })).toEqual(recordedAt(4).lostFields);
+  expect(lostFields({ managed: backup, status: recordedAt(3) })).toBeUndefined();
+});
