@@ -16,7 +16,7 @@ export interface EtcdOptions {
   readonly key: string | undefined;
   /** `name:password`. */
   readonly user: string | undefined;
-  /** Deadline of the first successful call. */
+  /** Deadline of the first call at each endpoint. */
   readonly timeoutMs: number;
 }
 
@@ -45,7 +45,11 @@ export class EtcdClient {
   readonly #user: { readonly name: string; readonly password: string } | undefined;
   readonly #timeoutMs: number;
   #at = 0;
+  /** The endpoint of the last watch. */
+  #watched: Member | undefined;
+  /** Undefined: a login is needed. Empty: etcd has no access control. */
   #token: string | undefined;
+  #login: Promise<void> | undefined;
   #hasAnswered = false;
 
   constructor(options: EtcdOptions) {
@@ -72,7 +76,7 @@ export class EtcdClient {
         acceptCompression: [],
         interceptors: [
           (next) => (request) => {
-            if (this.#token !== undefined) request.header.set("token", this.#token);
+            if (this.#token) request.header.set("token", this.#token);
             return next(request);
           },
         ],
@@ -93,35 +97,43 @@ export class EtcdClient {
     return this.#members[this.#at]!;
   }
 
-  /** Retries a read until an endpoint answers it or the deadline passes. */
+  /** Retries a read until an endpoint answers it, or the deadline has passed and each endpoint was tried. */
   async call<T>(read: (options: { readonly timeoutMs: number }) => Promise<T>): Promise<T> {
     const endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#timeoutMs);
-    for (;;) {
+    for (let attempt = 1; ; attempt++) {
+      const member = this.#member;
       try {
-        if (this.#user !== undefined && this.#token === undefined) await this.#authenticate();
-        const leftMs = Math.max(retryMs, endMs - performance.now());
+        await this.#maybeAuthenticate();
+        const isUntried = attempt <= this.#members.length;
+        const leftMs = Math.max(isUntried ? this.#timeoutMs : retryMs, endMs - performance.now());
         // gRPC has no fractions of a millisecond.
         const answer = await read({ timeoutMs: Math.ceil(Math.min(leftMs, attemptMaxMs)) });
         this.#hasAnswered = true;
         return answer;
       } catch (error) {
-        await this.recover(error, endMs);
+        await this.#recover(error, member, attempt < this.#members.length ? Number.POSITIVE_INFINITY : endMs);
       }
     }
   }
 
-  /** Selects the next endpoint and resolves when the failed call may be retried. Rejects if a retry is useless. */
-  async recover(thrown: unknown, endMs = performance.now() + patienceMs): Promise<void> {
+  /** Resolves when a failed watch may be retried. Rejects if a retry is useless. */
+  recover(thrown: unknown, endMs: number): Promise<void> {
+    return this.#recover(thrown, this.#watched ?? this.#member, endMs);
+  }
+
+  async #recover(thrown: unknown, failed: Member, endMs: number): Promise<void> {
     if (!(thrown instanceof ConnectError)) throw thrown;
     const { code, rawMessage } = thrown;
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
       throw new AnswerTooLargeError(rawMessage);
-    const isExpired = code === Code.Unauthenticated && this.#token !== undefined;
-    if (!isExpired && !passing.has(code)) throw this.#refused(thrown);
-    if (performance.now() + retryMs > endMs) throw this.#refused(thrown);
+    const needsLogin =
+      this.#user !== undefined && (code === Code.Unauthenticated || staleLogin.test(rawMessage));
+    if (!needsLogin && !passing.has(code)) throw refused(failed, thrown);
+    if (performance.now() + retryMs > endMs) throw refused(failed, thrown);
     this.#token = undefined;
-    this.#at = (this.#at + 1) % this.#members.length;
+    // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
+    if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
     await pause(retryMs);
   }
 
@@ -130,29 +142,44 @@ export class EtcdClient {
     requests: AsyncIterable<MessageInitShape<typeof WatchRequestSchema>>,
     signal: AbortSignal,
   ): AsyncGenerator<WatchResponse, void, undefined> {
-    if (this.#user !== undefined && this.#token === undefined) await this.#authenticate();
+    const member = this.#member;
+    this.#watched = member;
+    await this.#maybeAuthenticate();
     // Without this, a watch at a member without a leader stays open and silent.
     const headers = { hasleader: "true" };
-    yield* createClient(Watch, this.#member.transport).watch(requests, { signal, headers });
+    yield* createClient(Watch, member.transport).watch(requests, { signal, headers });
   }
 
   close(): void {
     for (const { session } of this.#members) session.close();
   }
 
-  async #authenticate(): Promise<void> {
-    const auth = createClient(Auth, this.#member.transport);
-    const { token } = await auth.authenticate(this.#user!, { timeoutMs: this.#timeoutMs });
-    this.#token = token;
+  /** Concurrent calls share one login, which costs etcd a password hash. */
+  async #maybeAuthenticate(): Promise<void> {
+    if (this.#user === undefined || this.#token !== undefined) return;
+    this.#login ??= this.#authenticate().finally(() => {
+      this.#login = undefined;
+    });
+    await this.#login;
   }
 
-  #refused(error: ConnectError): CliError {
-    const { url } = this.#member;
-    const reason = problemOf(error);
-    const hint = advice.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
-    const isAway = passing.has(error.code);
-    return new CliError(isAway ? exitCodes.unavailable : exitCodes.error, `etcd at ${url}: ${reason}${hint}`);
+  async #authenticate(): Promise<void> {
+    const auth = createClient(Auth, this.#member.transport);
+    try {
+      this.#token = (await auth.authenticate(this.#user!, { timeoutMs: this.#timeoutMs })).token;
+    } catch (error) {
+      if (!ConnectError.from(error).rawMessage.includes("authentication is not enabled")) throw error;
+      // As etcdctl does, continue without a token.
+      this.#token = "";
+    }
   }
+}
+
+function refused({ url }: Member, error: ConnectError): CliError {
+  const reason = problemOf(error);
+  const hint = advice.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
+  const isAway = passing.has(error.code);
+  return new CliError(isAway ? exitCodes.unavailable : exitCodes.error, `etcd at ${url}: ${reason}${hint}`);
 }
 
 /** Says why a call failed, in the words of etcd or for a failed connection in those of the command line. */
@@ -168,7 +195,12 @@ const advice: readonly (readonly [RegExp, string])[] = [
   [/trusted authority/, ": name the file of its authority by --etcd-cacert"],
   [/from its clients/, ": give one by --etcd-cert and --etcd-key"],
   [/stream closed|connection was closed/, ": if it expects TLS, give its address with https://"],
+  [/before secure TLS connection/, ": if it does not use TLS, give its address with http://"],
+  [/^Protocol error$/, ": give the port for its clients, usually 2379"],
 ];
+
+/** A JWT becomes invalid at each change of users or roles, and access control can be enabled at any time. */
+const staleLogin = /revision (of auth store|in header) is old|user name is empty/;
 
 /** Errors that a retry may solve. */
 const passing: ReadonlySet<Code> = new Set([
@@ -194,13 +226,14 @@ function urlsFrom(endpoints: string, scheme: string): string[] {
   const urls = texts
     .filter((text) => text !== "")
     .map((text) => {
-      const url = text.includes("://") ? text : `${scheme}://${text}`;
-      const whole = /:\d+\/?$/.test(url) ? url : `${url.replace(/\/$/, "")}:${etcdPort}`;
-      if (!/^https?:/.test(whole) || !URL.canParse(whole)) {
+      const url = (text.includes("://") ? text : `${scheme}://${text}`).replace(/\/$/, "");
+      const whole = /:\d+$/.test(url) ? url : `${url}:${etcdPort}`;
+      if (!/^https?:/i.test(whole) || !URL.canParse(whole)) {
         const message = `--from-etcd: "${text}" is not an address of an etcd, such as 127.0.0.1:2379 or https://etcd.example:2379`;
         throw new CliError(exitCodes.usage, message);
       }
-      return whole;
+      // Connect compares the address of a session with the origin of each request.
+      return new URL(whole).origin;
     });
   if (urls.length === 0) throw new CliError(exitCodes.usage, "--from-etcd is empty");
   return urls;

@@ -1,0 +1,109 @@
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from "node:net";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { Auth, KV } from "@rstore/proto/etcd/rpc";
+import { expect, onTestFinished, test } from "vitest";
+import { closedUrl } from "../../testing/client-harness.ts";
+import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
+
+async function listen(server: Server): Promise<string> {
+  const sockets = new Set<Socket>();
+  server.on("connection", (socket: Socket) => sockets.add(socket.on("error", () => {})));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** A member that answers logins and empty ranges. */
+class Member {
+  /** The only valid token; undefined: access control is off. */
+  token: string | undefined;
+  /** The error for other tokens. */
+  refusal = new ConnectError("etcdserver: invalid auth token", Code.Unauthenticated);
+  logins = 0;
+
+  start(): Promise<string> {
+    const adapter = connectNodeAdapter({
+      routes: (router) => {
+        router.rpc(Auth.method.authenticate, () => this.#authenticate());
+        router.rpc(KV.method.range, (_, { requestHeader }) => this.#range(requestHeader.get("token")));
+      },
+    });
+    return listen(createServer(adapter));
+  }
+
+  #authenticate(): { token: string } {
+    this.logins++;
+    if (this.token !== undefined) return { token: this.token };
+    throw new ConnectError("etcdserver: authentication is not enabled", Code.FailedPrecondition);
+  }
+
+  #range(token: string | null): object {
+    if ((token ?? undefined) !== this.token) throw this.refusal;
+    return {};
+  }
+}
+
+/** Returns a function that reads from the endpoints. */
+function readerOf(endpoints: string, options: Partial<EtcdOptions> = {}): () => Promise<unknown> {
+  const none = { cacert: undefined, cert: undefined, key: undefined, user: undefined };
+  const client = new EtcdClient({ ...none, endpoints, timeoutMs: 3_000, ...options });
+  onTestFinished(() => client.close());
+  return () => client.call((call) => client.kv.range({}, call));
+}
+
+test.each([
+  ["a slash at its end", (url: string) => `${url}/`],
+  ["capitals", (url: string) => url.toUpperCase()],
+])("an address may have %s", async (_, change) => {
+  await expect(readerOf(change(await new Member().start()))()).resolves.toBeDefined();
+});
+
+test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %s)", async (user) => {
+  const endpoints = [await listen(createTcpServer()), await new Member().start()];
+  await expect(readerOf(endpoints.join(), { user })()).resolves.toBeDefined();
+});
+
+test("calls that fail together continue at the next endpoint", async () => {
+  const read = readerOf([await closedUrl(), await new Member().start()].join());
+  await expect(Promise.all([read(), read()])).resolves.toHaveLength(2);
+});
+
+test.each([
+  ["etcdserver: invalid auth token", Code.Unauthenticated],
+  ["etcdserver: revision of auth store is old", Code.InvalidArgument],
+  ["auth: revision in header is old", Code.Unknown],
+])('concurrent calls log in again after "%s"', async (message, code) => {
+  const member = new Member();
+  member.token = "first";
+  member.refusal = new ConnectError(message, code);
+  const read = readerOf(await member.start(), { user: "root:secret" });
+  await Promise.all([read(), read()]);
+  expect(member.logins).toBe(1);
+  member.token = "second";
+  await expect(Promise.all([read(), read()])).resolves.toHaveLength(2);
+});
+
+test("a user is ignored until etcd enables access control", async () => {
+  const member = new Member();
+  member.refusal = new ConnectError("etcdserver: user name is empty", Code.InvalidArgument);
+  const read = readerOf(await member.start(), { user: "root:secret" });
+  await expect(read()).resolves.toBeDefined();
+  member.token = "first";
+  await expect(read()).resolves.toBeDefined();
+});
+
+test("the error for a port that speaks only HTTP/1 names the port for clients", async () => {
+  const server = createTcpServer((socket) => socket.write("HTTP/1.1 400 Bad Request\r\n\r\n"));
+  await expect(readerOf(await listen(server))()).rejects.toThrow("port for its clients");
+});
+
+test("the error for an etcd without TLS names http://", async () => {
+  const url = await listen(createTcpServer((socket) => socket.once("data", () => socket.end())));
+  await expect(readerOf(url.replace("http", "https"))()).rejects.toThrow("with http://");
+});
