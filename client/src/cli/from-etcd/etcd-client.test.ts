@@ -26,6 +26,7 @@ class Member {
   /** The error for other tokens. */
   refusal = new ConnectError("etcdserver: invalid auth token", Code.Unauthenticated);
   logins = 0;
+  clusterId = 0xan;
 
   start(): Promise<string> {
     const adapter = connectNodeAdapter({
@@ -45,7 +46,7 @@ class Member {
 
   #range(token: string | null): object {
     if ((token ?? undefined) !== this.token) throw this.refusal;
-    return {};
+    return { header: { clusterId: this.clusterId } };
   }
 }
 
@@ -96,6 +97,14 @@ test("a user is ignored until etcd enables access control", async () => {
   await expect(read()).resolves.toBeDefined();
   member.token = "first";
   await expect(read()).resolves.toBeDefined();
+});
+
+test("an answer of another cluster is refused", async () => {
+  const member = new Member();
+  const read = readerOf(await member.start());
+  await read();
+  member.clusterId = 0xbn;
+  await expect(read()).rejects.toThrow("belongs to cluster b, but the import began with cluster a");
 });
 
 test("the error for a port that speaks only HTTP/1 names the port for clients", async () => {

@@ -33,6 +33,10 @@ export class CompactedError extends Error {}
 /** The response exceeds `answerMaxBytes`. */
 export class AnswerTooLargeError extends Error {}
 
+interface Answer {
+  readonly header?: { readonly clusterId: bigint } | undefined;
+}
+
 interface Member {
   readonly url: string;
   readonly session: EtcdSession;
@@ -51,6 +55,7 @@ export class EtcdClient {
   #token: string | undefined;
   #login: Promise<void> | undefined;
   #hasAnswered = false;
+  #clusterId: bigint | undefined;
 
   constructor(options: EtcdOptions) {
     const { user } = options;
@@ -93,12 +98,17 @@ export class EtcdClient {
     return createClient(Lease, this.#member.transport);
   }
 
+  /** The cluster of the first answer. */
+  get clusterId(): bigint | undefined {
+    return this.#clusterId;
+  }
+
   get #member(): Member {
     return this.#members[this.#at]!;
   }
 
   /** Retries a read until an endpoint answers it, or the deadline has passed and each endpoint was tried. */
-  async call<T>(read: (options: { readonly timeoutMs: number }) => Promise<T>): Promise<T> {
+  async call<T extends Answer>(read: (options: { readonly timeoutMs: number }) => Promise<T>): Promise<T> {
     const endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#timeoutMs);
     for (let attempt = 1; ; attempt++) {
       const member = this.#member;
@@ -109,6 +119,7 @@ export class EtcdClient {
         // gRPC has no fractions of a millisecond.
         const answer = await read({ timeoutMs: Math.ceil(Math.min(leftMs, attemptMaxMs)) });
         this.#hasAnswered = true;
+        this.#checkCluster(member, answer);
         return answer;
       } catch (error) {
         await this.#recover(error, member, attempt < this.#members.length ? Number.POSITIVE_INFINITY : endMs);
@@ -147,7 +158,19 @@ export class EtcdClient {
     await this.#maybeAuthenticate();
     // Without this, a watch at a member without a leader stays open and silent.
     const headers = { hasleader: "true" };
-    yield* createClient(Watch, member.transport).watch(requests, { signal, headers });
+    for await (const response of createClient(Watch, member.transport).watch(requests, { signal, headers })) {
+      this.#checkCluster(member, response);
+      yield response;
+    }
+  }
+
+  /** Revisions of different clusters are unrelated. Some answers of etcd's gRPC proxy name no cluster. */
+  #checkCluster({ url }: Member, { header }: Answer): void {
+    if (header === undefined || header.clusterId === 0n) return;
+    this.#clusterId ??= header.clusterId;
+    if (header.clusterId === this.#clusterId) return;
+    const message = `etcd at ${url} belongs to cluster ${header.clusterId.toString(16)}, but the import began with cluster ${this.#clusterId.toString(16)}: give only addresses of one etcd, and don't redirect them during the import`;
+    throw new CliError(exitCodes.error, message);
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 import type { KeyValue } from "@rstore/proto/etcd/kv";
 import { keyAfter, prefixEnd } from "../../bytes.ts";
 import { AnswerTooLargeError, type EtcdClient } from "./etcd-client.ts";
+import { mergeSides, type Sides } from "./merge-sides.ts";
 
 /** Target size of a page. */
 const pageUsualBytes = 4 * 1024 * 1024;
@@ -16,6 +17,10 @@ export interface EtcdKey {
   readonly value: Uint8Array;
   /** 0n: none. */
   readonly lease: bigint;
+}
+
+export interface StoredKey extends EtcdKey {
+  readonly modRevision: bigint;
 }
 
 /** Reads the keys of an etcd that begin with a prefix. */
@@ -50,7 +55,7 @@ export class EtcdRange {
   async *keys(
     revision: bigint,
     { keysOnly = false, counted }: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
-  ): AsyncGenerator<EtcdKey, void, undefined> {
+  ): AsyncGenerator<StoredKey, void, undefined> {
     let { key, rangeEnd } = this.bounds;
     let limit = pageFirstKeys;
     let isFirst = true;
@@ -66,8 +71,17 @@ export class EtcdRange {
     }
   }
 
-  name({ key, value, lease }: KeyValue): EtcdKey {
-    return { key: key.subarray(this.prefix.length), value, lease };
+  /** Yields the keys that differ between two revisions, without values. Throws CompactedError. */
+  async *changes(from: bigint, to: bigint): AsyncGenerator<Sides<StoredKey, StoredKey>, void, undefined> {
+    if (from === to) return;
+    const options = { keysOnly: true };
+    for await (const sides of mergeSides(this.keys(from, options), this.keys(to, options))) {
+      if (sides.left?.modRevision !== sides.right?.modRevision) yield sides;
+    }
+  }
+
+  name({ key, value, lease, modRevision }: KeyValue): StoredKey {
+    return { key: key.subarray(this.prefix.length), value, lease, modRevision };
   }
 
   async #page(

@@ -60,3 +60,54 @@ test("a follower says why etcd does not answer, until it answers again", async (
   expect([...problems]).toEqual([undefined, expect.stringContaining("ECONNREFUSED")]);
   expect(follower.problem).toBeUndefined();
 });
+
+/** An etcd at a revision, whose watch is created and then silent, as behind etcd's gRPC proxy. */
+function silentEtcd(
+  revision: bigint,
+  changes: () => AsyncGenerator<object> = async function* () {},
+): EtcdRange {
+  const client = {
+    async *watch(requests: AsyncIterable<unknown>) {
+      yield { created: true, header: { revision }, events: [] };
+      for await (const _ of requests);
+      throw new ConnectError("This operation was aborted", Code.Canceled);
+    },
+    recover: (error: unknown) => Promise.reject(error),
+  };
+  return { client, bounds: {}, revision: async () => revision, changes } as unknown as EtcdRange;
+}
+
+const followerOf = (range: EtcdRange, revision: bigint) =>
+  new Follower(range, new PutWindow<Change>(async () => {}), revision);
+
+test("without progress answers, a follower ends when the last revisions changed none of its keys", async () => {
+  let reads = 0;
+  const range = silentEtcd(9n, async function* () {
+    if (++reads === 1) yield { key: Buffer.from("not received yet") };
+  });
+  const follower = followerOf(range, 2n);
+  await follower.run(
+    () => 9n,
+    () => false,
+  );
+  expect({ reads, problem: follower.problem }).toEqual({ reads: 2, problem: undefined });
+});
+
+test("without progress answers, a follower reports that its revision is compacted", async () => {
+  const range = silentEtcd(9n, () => {
+    throw new CompactedError();
+  });
+  const run = followerOf(range, 2n).run(
+    () => 9n,
+    () => false,
+  );
+  await expect(run).rejects.toBeInstanceOf(CompactedError);
+});
+
+test("a follower ends when etcd has gone back to an earlier revision", async () => {
+  const run = followerOf(silentEtcd(2n), 40n).run(
+    () => undefined,
+    () => false,
+  );
+  await expect(run).rejects.toThrow("went back from revision 40 to 2");
+});

@@ -1,20 +1,26 @@
-import { setInterval as every } from "node:timers/promises";
+import { setInterval as every, setTimeout as pause } from "node:timers/promises";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { type Event, Event_EventType, type KeyValue } from "@rstore/proto/etcd/kv";
 import type { WatchRequestSchema, WatchResponse } from "@rstore/proto/etcd/rpc";
 import { mapKeyFrom } from "../../bytes.ts";
 import type { PutWindow } from "../copy/put-window.ts";
+import { CliError, exitCodes } from "../exit-codes.ts";
 import { CompactedError, problemOf } from "./etcd-client.ts";
 import type { EtcdRange } from "./etcd-range.ts";
 import type { Change } from "./mirror.ts";
 
 /** Interval of progress requests. */
 const progressEveryMs = 250;
+/** A watch that has not advanced for this long may get no answers to its progress requests. */
+const stalledMs = 2_000;
 /** Reconnects are tried for this long. */
 const patienceMs = 60_000;
 
 type WatchRequest = MessageInitShape<typeof WatchRequestSchema>;
+
+/** etcd has lost changes that rstore has. */
+export class WentBackError extends CliError {}
 
 /** Watches etcd and writes its changes to rstore. Changes of one key keep their order. */
 export class Follower {
@@ -64,11 +70,32 @@ export class Follower {
    * several times a second. Throws CompactedError if etcd has compacted changes that were not received.
    */
   async run(until: () => bigint | undefined, isOver: () => boolean): Promise<void> {
+    const ending = new AbortController();
+    // A failure ends the watch first, which may still add changes to the window.
+    this.#skipQuietRevisions(until, ending.signal).catch((error: unknown) => ending.abort(error));
     try {
-      await this.#follow(until, isOver);
+      await this.#follow(until, () => ending.signal.aborted || isOver());
+      ending.signal.throwIfAborted();
     } finally {
+      ending.abort();
       // A pending put may not overwrite what is copied after this.
       await this.#window.settled();
+    }
+  }
+
+  /**
+   * etcd's gRPC proxy ignores progress requests, so a watch can't tell that the last revisions changed none of its keys.
+   * This finds it out by reading the keys at both revisions.
+   */
+  async #skipQuietRevisions(until: () => bigint | undefined, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const [from, to] = [this.#received, until()];
+      await pause(stalledMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      if (to === undefined || from !== this.#received || from >= to) continue;
+      if ((await this.#range.revision()) < to) continue;
+      const isQuiet = await isEmpty(this.#range.changes(from, to));
+      if (isQuiet && from === this.#received) this.#received = to;
     }
   }
 
@@ -86,7 +113,7 @@ export class Follower {
         }
         if (!isDone()) throw new ConnectError("the watch has ended", Code.Unavailable);
       } catch (error) {
-        this.#problem = problemOf(error);
+        if (!ending.signal.aborted) this.#problem = problemOf(error);
         if (!isDone()) await this.#range.client.recover(error, heardMs + patienceMs);
       } finally {
         ending.abort();
@@ -119,6 +146,7 @@ export class Follower {
       throw new ConnectError(cancelReason || "the watch was cancelled", Code.Unavailable);
     }
     const revision = header?.revision ?? 0n;
+    if (created && revision < this.#received) await this.#checkHistory();
     if (revision > this.#newest) this.#newest = revision;
     for (const { kv, isDeleted } of newestOfEach(events, until)) {
       this.#changes++;
@@ -129,6 +157,19 @@ export class Follower {
     if (received > this.#received) this.#received = received;
     this.#announced = last === undefined && !created ? revision : 0n;
   }
+
+  /** A member may lag, but a linearizable read is never behind the changes that were received. */
+  async #checkHistory(): Promise<void> {
+    const revision = await this.#range.revision();
+    if (revision >= this.#received) return;
+    const message = `etcd went back from revision ${this.#received} to ${revision}: it was restored, or has lost data. rstore has the keys of revision ${this.#received}, which another import would replace`;
+    throw new WentBackError(exitCodes.error, message);
+  }
+}
+
+async function isEmpty(items: AsyncIterable<unknown>): Promise<boolean> {
+  for await (const _ of items) return false;
+  return true;
 }
 
 interface KeyChange {

@@ -62,6 +62,42 @@ test.each([
   expect(await contents()).toEqual({ a: "1", b: "1", c: "1" });
 });
 
+describe("a change in etcd after the signal that ends a --follow", () => {
+  /** Changes etcd while both sides are compared. */
+  function runWith(change: () => void) {
+    from.put("a", "1");
+    let reads = 0;
+    from.onRange = ({ revision }) => {
+      if (revision === 0n) return;
+      if (++reads === 1) process.emit("SIGINT", "SIGINT");
+      if (reads === 3) change();
+    };
+    return run("--follow");
+  }
+
+  test.each([
+    ["put", () => from.put("a", "2")],
+    ["delete", () => from.delete("a")],
+  ])("is an error that names the key (%s)", async (_, change) => {
+    const stderr = expect.stringMatching(/still writes to etcd.*the key "a"/);
+    expect(await runWith(change)).toMatchObject({ code: 1, stdout: "", stderr });
+  });
+
+  test("is ignored if a key ends with its lease", async () => {
+    from.put("leased", "1", 8n);
+    expect(await runWith(() => from.delete("leased"))).toMatchObject({ code: 0 });
+  });
+});
+
+test.each([[[]], [["--dry-run"]]])(
+  "an import says that it finds no keys, and names the v2 API %j",
+  async (flags) => {
+    from.put("a", "1");
+    const stderr = expect.stringMatching(/no keys that begin with "b".*v2 API/);
+    expect(await run("--prefix", "b", ...flags)).toMatchObject({ code: 0, stderr });
+  },
+);
+
 test("a user who may not read all keys is told to import some", async () => {
   from.onRange = () => {
     throw new ConnectError("etcdserver: permission denied", Code.PermissionDenied);

@@ -7,7 +7,7 @@ import { LeaseCalls } from "../lease/lease-calls.ts";
 import { plural } from "../plural.ts";
 import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
-import { Follower } from "./follow.ts";
+import { Follower, WentBackError } from "./follow.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, type KeyList, Mirror } from "./mirror.ts";
 
@@ -36,11 +36,12 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
     await context.withClient(
       async (client) => {
         // A scan waits for the replicas without a deadline.
-        await client.listMembers();
+        const { header } = await client.listMembers();
+        const range = new EtcdRange(etcd, options.prefix);
+        await checkSidesDiffer(range, header.clusterId, options);
         await LeaseCalls.with(
           context,
           async (calls) => {
-            const range = new EtcdRange(etcd, options.prefix);
             const leases = new LeaseCopies(etcd, calls);
             const mirror = new Mirror({
               range,
@@ -62,6 +63,21 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
   }
 }
 
+/** rstore serves the etcd API, too. An import that follows its own writes replaces new values by old ones without end. */
+async function checkSidesDiffer(
+  range: EtcdRange,
+  clusterId: bigint,
+  options: FromEtcdOptions,
+): Promise<void> {
+  const { prefix, destination, endpoints } = options;
+  await range.revision();
+  const shared = Math.min(prefix.length, destination.length);
+  const overlap = Buffer.compare(prefix.subarray(0, shared), destination.subarray(0, shared)) === 0;
+  if (range.client.clusterId !== clusterId || !overlap) return;
+  const message = `--from-etcd: ${endpoints} is the store that the keys would be imported into: give the address of the etcd`;
+  throw new CliError(exitCodes.usage, message);
+}
+
 interface ImportParts {
   readonly context: CommandContext;
   readonly options: FromEtcdOptions;
@@ -75,6 +91,8 @@ class EtcdImport {
   readonly #total: Counts & { followed: number } = { keys: 0, written: 0, deleted: 0, followed: 0 };
   /** The revision of etcd at which the import ends; undefined: not known yet. */
   #until: bigint | undefined;
+  /** A signal has declared that the programs of etcd are stopped. */
+  #isSignalled = false;
   /** Error of a background task. */
   #failure: unknown;
 
@@ -97,6 +115,11 @@ class EtcdImport {
   async #import(): Promise<void> {
     const { context, options, leases } = this.#parts;
     const keys = await this.#atRevision((revision) => this.#check(revision));
+    if (keys === 0) {
+      const which =
+        options.prefix.length === 0 ? "" : ` that begin with "${printable(options.prefix, "utf8")}"`;
+      context.progress(`etcd has no keys${which}. Keys of its v2 API are separate, and can't be imported`);
+    }
     if (options.dryRun) {
       await context.print(
         { imported: 0, checked: keys },
@@ -169,7 +192,7 @@ class EtcdImport {
     const { context, options } = this.#parts;
     const reached = await this.#atRevision(async (revision) => {
       const copied = await this.#bring(revision).catch((error: unknown) => {
-        if (!(error instanceof CompactedError))
+        if (!(error instanceof CompactedError || error instanceof WentBackError))
           context.progress("the import has stopped: run it again, and it writes only what differs");
         throw error;
       });
@@ -245,6 +268,7 @@ class EtcdImport {
     const release = takeSignals(
       (signal) => {
         release();
+        this.#isSignalled = true;
         context.progress(`${signal}: copying the last changes, then comparing both sides`);
         range.revision().then(
           (revision) => {
@@ -263,8 +287,18 @@ class EtcdImport {
   async #compare(revision: bigint): Promise<bigint> {
     const { keys, different } = await this.#parts.mirror.compare(revision);
     this.#total.keys = keys;
-    if (different.count === 0) return revision;
-    const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again`;
+    if (different.count > 0) {
+      const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again`;
+      throw new CliError(exitCodes.error, message);
+    }
+    if (this.#isSignalled) await this.#checkProgramsStopped(revision);
+    return revision;
+  }
+
+  async #checkProgramsStopped(revision: bigint): Promise<void> {
+    const changed = await this.#parts.mirror.changedAfter(revision);
+    if (changed.count === 0) return;
+    const message = `a program still writes to etcd: rstore lacks the changes of ${keysText(changed)} after revision ${revision}. Stop the program, and run the import again before any program writes to rstore`;
     throw new CliError(exitCodes.error, message);
   }
 

@@ -118,6 +118,17 @@ export class Mirror {
     return { keys, different };
   }
 
+  /** Finds keys that programs have changed in etcd after a revision. Ignores keys that ended with their leases. */
+  async changedAfter(revision: bigint): Promise<KeyList> {
+    const { range } = this.#options;
+    const changed = new KeyList();
+    const hasEnded = this.#endedLeases();
+    for await (const { key, left, right } of range.changes(revision, await range.revision())) {
+      if (right !== undefined || !(await hasEnded(left))) changed.add(range.prefix, key);
+    }
+    return changed;
+  }
+
   /** A function that returns whether a key has a lease that etcd does not have. It asks once for each lease. */
   #endedLeases(): (one: { readonly lease?: bigint } | undefined) => Promise<boolean> {
     const ended = new Map<bigint, boolean>();
