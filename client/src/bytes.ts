@@ -4,7 +4,7 @@ import type { BytesLike } from "./types.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-const strictDecoder = new TextDecoder("utf-8", { fatal: true });
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Encodes text as UTF-8. Returns a view of a buffer's memory, without copying it. `field` is the name of the argument
@@ -39,12 +39,12 @@ function isByteView(value: unknown): value is ArrayBufferView {
   return ArrayBuffer.isView(value) && (!("BYTES_PER_ELEMENT" in value) || value.BYTES_PER_ELEMENT === 1);
 }
 
-/** Decodes UTF-8. Invalid bytes become U+FFFD. */
+/** Decodes UTF-8. Invalid bytes become U+FFFD, and a byte-order mark at the start is left out. */
 export function textFrom(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
-/** Decodes UTF-8. Returns undefined if the bytes are not valid. */
+/** Decodes UTF-8 without loss, so a byte-order mark stays. Returns undefined if the bytes are not valid. */
 export function textFromUtf8(bytes: Uint8Array): string | undefined {
   try {
     return strictDecoder.decode(bytes);

@@ -10,6 +10,9 @@ const statuses: Partial<Record<Reason, number>> = {
   "no-space": 507,
 };
 
+/** Parameters by which Consul and etcd's first API change what a write does. */
+const foreignParameters = /^(acquire|cas|dir|prev(Exist|Index|Value)|recurse|recursive|release|ttl)$/;
+
 interface Answer {
   readonly status: number;
   /** JSON text, or a value as it is. */
@@ -51,6 +54,12 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const key = keyFromPath(path.slice("/key/".length));
   const shownKey = showBytes(key, "key");
   const missing = json(404, { error: "Key not found", ...shownKey });
+  const parameters = new URLSearchParams(query);
+  const foreign = [...parameters.keys()].find((name) => foreignParameters.test(name));
+  if (foreign !== undefined && (method === "PUT" || method === "DELETE")) {
+    const message = `the parameter ${foreign} is of another store: this route writes one key, without conditions`;
+    throw new RstoreError("invalid-argument", message);
+  }
   if (method === "PUT") {
     const value = await readValue(request);
     const { header } = await keys.run(key, (key) => ({ type: "put", key, value }));
@@ -64,7 +73,7 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const { header, result } = await keys.run(key, (key) => ({ type: "get", key }));
   if (result.keyValue === undefined) return missing;
   const { value } = result.keyValue;
-  if (new URLSearchParams(query).has("raw")) return { status: 200, body: value };
+  if (parameters.has("raw")) return { status: 200, body: value };
   return json(
     200,
     { ...shownKey, nodeRole: header.memberId === header.leaderId ? "leader" : "follower" },

@@ -27,7 +27,7 @@ export async function readValue(request: IncomingMessage): Promise<Uint8Array> {
   const value = Buffer.concat(chunks);
   const type = (request.headers["content-type"] ?? curlDefaultType).split(";", 1)[0]!.trim().toLowerCase();
   if (type !== curlDefaultType && type !== "application/json" && !type.endsWith("+json")) return value;
-  const text = textFromUtf8(value);
+  const text = textFromUtf8(value)?.replace(/^\uFEFF/, "");
   if (text !== undefined && isJson(text)) return Buffer.from(text);
   const hint = '"Alice" with quotes is JSON; other bytes need another content type, such as text/plain';
   throw new RstoreError("invalid-argument", `the body is not JSON: ${hint}`);

@@ -95,9 +95,15 @@ describe("examples/sharded", () => {
       ["/key/c", { method: "DELETE" }],
       ["/key/c"],
       ["/key/c", { method: "POST", body: "1" }],
+      ["/key/%EF%BB%BFd?other", { method: "PUT", body: "\ufeff1", headers: text }],
+      ["/key/%EF%BB%BFd"],
+      ["/key/e", { method: "PUT", body: Buffer.from("\ufeff1") }],
+      ["/key/e"],
     ];
     const refused: typeof requests = [
       ["/key/c", { method: "PUT", body: "just text", headers: { "content-type": "application/json" } }],
+      ["/key/e?cas=0", { method: "PUT", body: "2", headers: text }],
+      ["/key/e?recurse", { method: "DELETE" }],
       ["/key/%"],
       ["/key/"],
       [`/key/${"x".repeat(1_025)}`],

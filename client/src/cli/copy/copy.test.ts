@@ -55,6 +55,13 @@ describe("export and import", () => {
     expect(await keysOf(to)).toEqual({ ...values, "\xff": "\0\xfe" });
   });
 
+  test("keep a byte-order mark at the start of a key or a value", async () => {
+    await clientOf([from]).put("table", "\ufeffa;b");
+    await clientOf([from]).put("\ufefftable", "another key");
+    await rstore(to, ["import"], { stdin: (await rstore(from, ["export"])).stdout });
+    expect(await keysOf(to)).toEqual({ table: "\xef\xbb\xbfa;b", "\xef\xbb\xbftable": "another key" });
+  });
+
   test("copy the keys of a prefix and replace the prefix", async () => {
     await fill(from);
     const file = join(folder, "users.jsonl.gz");
