@@ -106,6 +106,35 @@ describe("keys", () => {
     expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("can't connect") });
   });
 
+  test.each([
+    "lock a mysqldump -h db",
+    "lock --ttl 5s a ./job --timeout 10",
+    "--timeout 1s elect a node -V",
+    "watch a --exec ./job --current",
+  ])("an option after a command to run needs -- before that command: %s", async (line) => {
+    expect(await rstore(at(...line.split(" ")))).toMatchObject({
+      code: 2,
+      stdout: "",
+      stderr: expect.stringMatching(/put -- before (mysqldump|\.\/job|node)\b/),
+    });
+  });
+
+  test("options before a command to run are those of rstore", async () => {
+    const shown = await rstore(at(..."lock a --ttl 5s -o json --help ./job -- -h".split(" ")));
+    expect(shown).toMatchObject({ code: 0, stdout: expect.stringContaining("Usage: rstore lock") });
+  });
+
+  test.each(["put token -Vx9_k", "get -Vx9_k", "range --prefix -Vx9_k"])(
+    "a word that begins with -V is not taken for --version: %s",
+    async (line) => {
+      expect(await rstore(at(...line.split(" ")))).toMatchObject({
+        code: 2,
+        stdout: "",
+        stderr: expect.stringContaining("unknown option '-Vx9_k'"),
+      });
+    },
+  );
+
   test("messages name commands with npx only if npx started the command line", async () => {
     const argv = ["--endpoints", "http://127.0.0.1:1", "--timeout", "100ms", "get", "a"];
     expect((await rstore(argv)).stderr).toContain("`rstore local up`");

@@ -4,6 +4,7 @@ import { addAccessCommands } from "./access-commands.ts";
 import { durationMsFrom } from "./arguments.ts";
 import { addBackupCommands } from "./backup-commands.ts";
 import { addCertificatesCommand } from "./certificates-command.ts";
+import { checkDashes } from "./check-dashes.ts";
 import { checkText } from "./check-text.ts";
 import { addClusterCommands } from "./cluster-commands.ts";
 import { type CliIo, defaultEndpoint } from "./context.ts";
@@ -115,7 +116,9 @@ function hintAfterErrors(command: Command, withHint: (message: string) => string
 /** Runs a command line and returns its exit code. */
 export async function run(argv: readonly string[], io: CliIo): Promise<number> {
   try {
-    await createProgram(io).parseAsync([...argv], { from: "user" });
+    const program = createProgram(io);
+    checkDashes(program, argv);
+    await program.parseAsync([...argv], { from: "user" });
     return exitCodes.ok;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
