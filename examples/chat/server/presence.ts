@@ -58,10 +58,14 @@ export class Presence {
     while (!signal.aborted) {
       try {
         const lease = await this.#store.lease({ ttlMs });
-        await this.#store.put(key, "", { lease });
-        const ended = AbortSignal.any([signal, lease.signal]);
-        if (!ended.aborted) await once(ended, "abort");
-        await lease.revoke();
+        try {
+          await this.#store.put(key, "", { lease });
+          const ended = AbortSignal.any([signal, lease.signal]);
+          if (!ended.aborted) await once(ended, "abort");
+        } finally {
+          // A put that failed may have been applied, and the client renews a lease until it is revoked.
+          await lease.revoke();
+        }
       } catch {
         // The store does not answer at the moment.
         await pause(1_000);
