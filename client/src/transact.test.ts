@@ -1,8 +1,8 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RstoreError } from "./errors.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { failure } from "./testing/client-harness.ts";
-import { transact } from "./transact.ts";
+import { type Transaction, transact } from "./transact.ts";
 
 test("a transaction that runs out of time in a later attempt names its whole timeout", async () => {
   const store = { txn: async () => ({ succeeded: false }) } as unknown as Keyspace;
@@ -22,5 +22,19 @@ test("a transaction that runs out of time in a later attempt names its whole tim
   expect(error).toMatchObject({ reason: "deadline-exceeded", outcome: "unknown" });
   expect(error.message).toBe(
     "no answer within 209 ms; this was attempt 2 of a transaction with a timeout of 600000 ms",
+  );
+});
+
+test("a transaction that has no time for a second attempt says so", async () => {
+  const store = { txn: async () => ({ succeeded: false }) } as unknown as Keyspace;
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const slow = (tx: Transaction): void => {
+    vi.advanceTimersByTime(6_000);
+    tx.put("stock", "2");
+  };
+  const error = await failure(transact(store, slow, { timeoutMs: 5_000 }));
+  expect(error.message).toContain(
+    "had read, and its timeout of 5000 ms leaves no time for a second attempt.",
   );
 });

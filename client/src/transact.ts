@@ -151,7 +151,11 @@ export async function transact<T>(
     }
     const afterMs = backoffMs(attempts, Math.random());
     if (attempts >= attemptsMax || performance.now() + afterMs >= deadlineMs) {
-      const message = `other clients changed the values that the transaction had read, ${attempts} times in a row. Nothing was written: read fewer keys or use a longer timeout`;
+      const how =
+        attempts === 1 && attemptsMax > 1
+          ? `and its timeout of ${timeoutMs} ms leaves no time for a second attempt`
+          : `${attempts} times in a row`;
+      const message = `other clients changed the values that the transaction had read, ${how}. Nothing was written: read fewer keys or use a longer timeout`;
       throw new RstoreError("compare-failed", message);
     }
     await pause(afterMs, signal);
