@@ -1,4 +1,7 @@
 import { invalidField, nameOf } from "./call-fields.ts";
+import type { CacheOptions } from "./recipes/cache.ts";
+import type { ElectionOptions } from "./recipes/election.ts";
+import type { LockOptions, TurnOptions } from "./recipes/line.ts";
 import type {
   BatchOperation,
   CallOptions,
@@ -64,6 +67,11 @@ const others = {
     revision: true,
   } satisfies Names<ScanOptions>,
   "the options of lease": { ...call, ttlMs: true } satisfies Names<LeaseOptions>,
+  "the options of withLock": { ttlMs: true, waitMs: true, signal: true } satisfies Names<LockOptions>,
+  "the options of lead": { value: true, ttlMs: true, signal: true } satisfies Names<ElectionOptions>,
+  "the options of leaders": { signal: true },
+  "the options of take": { ttlMs: true, signal: true } satisfies Names<TurnOptions>,
+  "the options of a cache": { onChange: true, signal: true } satisfies Names<CacheOptions>,
   "the keys of a watch": target,
   "the options of watch": {
     signal: true,
@@ -132,5 +140,6 @@ function check(given: object, known: Readonly<Record<string, true>>, what: strin
 
 function namesOf(known: Readonly<Record<string, true>>): string {
   const names = Object.keys(known);
+  if (names.length === 1) return names[0]!;
   return `${names.slice(0, -1).join(", ")} or ${names.at(-1)}`;
 }

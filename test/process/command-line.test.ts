@@ -162,7 +162,8 @@ describe("the command line with real replicas", () => {
     onTestFinished(() => void (isAlive(innerPid) && process.kill(innerPid, "SIGKILL")));
     await rstore(["lease", "revoke", lease]);
     expect(await holder.code).toBe(7);
-    expect(holder.stderr).toContain(`lost the lock locks/b: lease ${lease} has ended`);
+    // The renewal of the lease, or the check of the key, notices it first.
+    expect(holder.stderr).toMatch(new RegExp(`lost the lock locks/b: .*${lease}.* has ended`));
     await eventually("the inner shell has ended", () => !isAlive(innerPid));
   });
 

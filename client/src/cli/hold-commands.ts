@@ -14,7 +14,7 @@ The command's environment contains RSTORE_LOCK_TOKEN, a number that increases wi
 refuse a number smaller than one that they have seen. With RSTORE_LOCK_KEY the store checks the lock in a transaction:
   create("$RSTORE_LOCK_KEY") = "$RSTORE_LOCK_TOKEN"
 Signals are passed on to the command, and its exit code is returned. If the cluster is unreachable for the TTL,
-the command is ended (SIGTERM, then SIGKILL after 5 s) with exit code 7.`;
+or another client deletes the key, the command is ended (SIGTERM, then SIGKILL after 5 s) with exit code 7.`;
 
 /** The modules that hold a lock are loaded only when they are needed. */
 export function addHoldCommands(program: Command, io: CliIo): void {

@@ -1,6 +1,7 @@
 import { bytesFrom, mapKeyFrom } from "../bytes.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { checkNames } from "../known-names.ts";
 import type { BytesLike, KeyValue, WatchEvent } from "../types.ts";
 
 export interface CacheOptions {
@@ -33,6 +34,7 @@ export class PrefixCache {
 
   /** Resolves when the cache contains all keys. */
   static async open(store: Keyspace, options: CacheOptions = {}): Promise<PrefixCache> {
+    checkNames(options, "the options of a cache");
     const cache = new PrefixCache(store, options);
     cache.#run().catch((error: unknown) => {
       cache.#failure = error;

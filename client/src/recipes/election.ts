@@ -2,6 +2,7 @@ import { textFrom } from "../bytes.ts";
 import { taskField } from "../call-fields.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { checkNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import { PrefixCache } from "./cache.ts";
@@ -28,8 +29,10 @@ export async function lead<T>(
   store: Keyspace,
   name: string,
   task: (leader: Turn) => Promise<T> | T,
-  { value, ...options }: ElectionOptions,
+  given: ElectionOptions,
 ): Promise<T> {
+  checkNames(given, "the options of lead");
+  const { value, ...options } = given;
   const { signal } = options;
   taskField(task);
   for (;;) {
@@ -66,6 +69,7 @@ export async function* leaders(
   name: string,
   options: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<string | undefined, void, undefined> {
+  checkNames(options, "the options of leaders");
   const cache = await PrefixCache.open(store.prefix(linePrefix(name)), options);
   try {
     let told: bigint | undefined;

@@ -5,6 +5,7 @@ import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { BytesLike, Txn, TxnOperation, TxnRun } from "../types.ts";
 import { untilChange } from "./until-change.ts";
+import { whileHeld } from "./while-held.ts";
 
 export interface TurnOptions {
   /** The turn ends if the cluster has not heard from this process for this time. 10 s by default. */
@@ -137,7 +138,8 @@ async function waitAndRun<T>(
         continue;
       }
       isTurn = true;
-      return await task(new Turn(store, { key, token: revision, signal: either, lose }));
+      const turn = new Turn(store, { key, token: revision, signal: either, lose });
+      return await whileHeld(store, { key, token: revision, lease }, () => task(turn));
     } catch (error) {
       // If the lease was lost while waiting, for example because the process was suspended, the client waits again at
       // the end of the line.

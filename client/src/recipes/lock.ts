@@ -1,4 +1,5 @@
 import type { Keyspace } from "../keyspace.ts";
+import { checkNames } from "../known-names.ts";
 import { type LockOptions, type Turn, takeTurn } from "./line.ts";
 
 /**
@@ -11,11 +12,12 @@ import { type LockOptions, type Turn, takeTurn } from "./line.ts";
  *       await archive.store(report, { fencingToken: lock.token });
  *     });
  */
-export function withLock<T>(
+export async function withLock<T>(
   store: Keyspace,
   name: string,
   task: (lock: Turn) => Promise<T> | T,
   options: LockOptions = {},
 ): Promise<T> {
+  checkNames(options, "the options of withLock");
   return takeTurn(store, { name, value: "" }, task, options);
 }

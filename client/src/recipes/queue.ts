@@ -1,15 +1,17 @@
-import { textFrom } from "../bytes.ts";
+import { idText, textFrom } from "../bytes.ts";
 import { nameField, taskField } from "../call-fields.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { checkNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike } from "../types.ts";
 import type { TurnOptions } from "./line.ts";
 import { untilChange } from "./until-change.ts";
+import { whileHeld } from "./while-held.ts";
 
-/** The digits of a job number. With a fixed width, keys are sorted by number. */
+/** The digits of the number of a push. With a fixed width, keys are sorted by number. */
 const digits = 16;
 /** The delay after a failure. */
 const takeAgainMs = 200;
@@ -42,7 +44,7 @@ export class Queue {
     this.#store = store.prefix(`${name}/`);
   }
 
-  /** Appends all of the jobs, or none if it fails. */
+  /** Appends all of the jobs or none. After an error with the outcome "unknown" they may have been appended. */
   async push(...values: readonly BytesLike[]): Promise<void> {
     if (values.length > pushMax) {
       throw new RstoreError(
@@ -50,12 +52,16 @@ export class Queue {
         `push takes at most ${pushMax} jobs at once; nothing was sent`,
       );
     }
-    await this.#store.transact(async (tx) => {
-      const last = Number((await tx.getText("last")) ?? 0);
-      for (const [at, value] of values.entries()) {
-        tx.put(`job/${String(last + at + 1).padStart(digits, "0")}`, value);
-      }
-      tx.put("last", String(last + values.length));
+    // Pushes at the same time get the same number, and differ in the random part. A counter would make them conflict.
+    const number = (await this.#lastNumber()) + 1;
+    const [random] = crypto.getRandomValues(new BigUint64Array(1));
+    const start = `job/${String(number).padStart(digits, "0")}-${idText(random!)}`;
+    await this.#store.txn({
+      success: values.map((value, at) => ({
+        type: "put" as const,
+        key: `${start}-${String(at).padStart(2, "0")}`,
+        value,
+      })),
     });
   }
 
@@ -70,6 +76,7 @@ export class Queue {
    */
   async take<T>(task: (job: Job) => Promise<T> | T, options: TurnOptions = {}): Promise<T> {
     taskField(task);
+    checkNames(options, "the options of take");
     for (;;) {
       let hasJob = false;
       const run = (job: Job) => {
@@ -88,6 +95,19 @@ export class Queue {
     }
   }
 
+  /** The number of the newest push that still has a job; 0 if there is none. */
+  async #lastNumber(): Promise<number> {
+    // The leading zero leaves out jobs that somebody has put under names of their own.
+    const { keyValues } = await this.#store.range({
+      prefix: "job/0",
+      reverse: true,
+      limit: 1,
+      keysOnly: true,
+    });
+    const [last] = keyValues;
+    return last === undefined ? 0 : Number.parseInt(textFrom(last.key).slice("job/".length), 10);
+  }
+
   async #takeOne<T>(task: (job: Job) => Promise<T> | T, { ttlMs, signal }: TurnOptions): Promise<T> {
     const lease = await this.#store.lease({
       ...(ttlMs !== undefined && { ttlMs }),
@@ -96,7 +116,9 @@ export class Queue {
     try {
       const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
       const { id, value, token } = await this.#claim(lease, either);
-      const result = await task({ value, token, signal: either });
+      const result = await whileHeld(this.#store, { key: `claim/${id}`, token, lease }, () =>
+        task({ value, token, signal: either }),
+      );
       const { succeeded } = await this.#store.txn({
         compares: [{ key: `claim/${id}`, createRevision: token }],
         success: [
@@ -105,7 +127,7 @@ export class Queue {
         ],
       });
       if (succeeded) return result;
-      const message = `the lease of job ${id} ended before the task did, so another worker repeats the job`;
+      const message = `the claim of job ${id} ended before the task did, so another worker repeats the job`;
       throw new RstoreError("lease-not-found", message);
     } finally {
       // This also deletes the claim.

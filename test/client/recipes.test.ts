@@ -1,0 +1,85 @@
+import { once } from "node:events";
+import { lead, leaders, PrefixCache, Queue, type Turn, textFrom, withLock } from "@rstore/client";
+import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { useCluster } from "../cluster/use-cluster.ts";
+import { newestVersion } from "./newest-version.ts";
+
+const ttlMs = 3_000;
+
+describe("recipes with a real replica", () => {
+  const cluster = useCluster(1);
+  beforeAll(() => newestVersion(cluster()));
+
+  /** Changes keys during a task, and returns why the signal of the task was aborted. */
+  const reasonAfter =
+    (change: () => Promise<unknown>) =>
+    async ({ signal }: Pick<Turn, "signal">) => {
+      await Promise.all([once(signal, "abort"), change()]);
+      return signal.reason.message;
+    };
+
+  it("a lock informs its holder when another client deletes its key", async () => {
+    const client = cluster().client();
+    const task = reasonAfter(() => client.delete("deleted/", { prefix: true }));
+    expect(await withLock(client, "deleted", task, { ttlMs })).toMatch(/^the key deleted\/\w+ was deleted/);
+  });
+
+  it("a lock informs its holder when another client takes the lease off its key", async () => {
+    const client = cluster().client();
+    const task = reasonAfter(async () => {
+      const { keyValues } = await client.range({ prefix: "replaced/" });
+      await client.put(keyValues[0]!.key, "");
+    });
+    expect(await withLock(client, "replaced", task, { ttlMs })).toContain("or replaced");
+  });
+
+  it("a queue informs its worker when another client deletes the claim of its job", async () => {
+    const client = cluster().client();
+    const queue = new Queue(client, "claimed");
+    await queue.push("job");
+    const task = reasonAfter(() => client.delete("claimed/claim/", { prefix: true }));
+    await expect(queue.take(task, { ttlMs })).rejects.toThrow("another worker repeats the job");
+    expect(await queue.length()).toBe(1);
+  });
+
+  it("a queue takes the jobs of many pushes at once, each at its first attempt", async () => {
+    const client = cluster().client();
+    const txn = vi.spyOn(Object.getPrototypeOf(client.prefix("many/")), "txn");
+    onTestFinished(() => txn.mockRestore());
+    await Promise.all(Array.from({ length: 50 }, (_, at) => new Queue(client, "many").push(String(at))));
+    expect(txn).toHaveBeenCalledTimes(50);
+    const { keyValues } = await client.range({ prefix: "many/job/" });
+    expect(new Set(keyValues.map(({ value }) => textFrom(value))).size).toBe(50);
+  });
+
+  it("a queue keeps the jobs of a push together, and behind those of earlier pushes", async () => {
+    const queue = new Queue(cluster().client(), "order");
+    const take = () => queue.take(({ value }) => textFrom(value));
+    const eleven = [..."abcdefghijk"];
+    await queue.push(...eleven);
+    const taken = [await take()];
+    await Promise.all([queue.push("1", "2"), queue.push("1", "2")]);
+    await queue.push("last");
+    while ((await queue.length()) > 0) taken.push(await take());
+    expect(taken).toEqual([...eleven, "1", "2", "1", "2", "last"]);
+  });
+
+  it("recipes refuse an option that they don't have", async () => {
+    const client = cluster().client();
+    const queue = new Queue(client, "options");
+    await queue.push("job");
+    const wrong: object = { timeoutMs: 500 };
+    for (const call of [
+      () => withLock(client, "options/lock", () => {}, wrong),
+      () => lead(client, "options/leader", () => {}, { value: "", ...wrong }),
+      () => leaders(client, "options/leader", wrong).next(),
+      () => queue.take(() => {}, wrong),
+      () => PrefixCache.open(client, wrong),
+    ]) {
+      await expect(call()).rejects.toMatchObject({
+        reason: "invalid-argument",
+        facts: { subject: "timeoutMs" },
+      });
+    }
+  });
+});
