@@ -206,7 +206,9 @@ describe("keys", () => {
     await rstore(at("put", "a", "1"));
     const failed = await rstore(at("put", "a", "2", "--if-absent"));
     expect(failed).toMatchObject({ code: 4, stdout: "" });
-    expect(failed.stderr).toContain("nothing was changed");
+    expect(failed.stderr).toBe("rstore: the key exists already; nothing was changed\n");
+    const other = await rstore(at("put", "a", "2", "--if-revision", "1"));
+    expect(other).toMatchObject({ code: 4, stderr: expect.stringContaining("nothing was changed") });
     expect((await rstore(at("put", "a", "2", "--if-revision", "2"))).code).toBe(0);
   });
 

@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import { textFrom } from "../bytes.ts";
 import type { Client } from "../client.ts";
+import { RstoreError } from "../errors.ts";
 import type { KeySelection, KeyValue, PutResult } from "../types.ts";
 import { countFrom, example, leaseFrom, revisionFrom } from "./arguments.ts";
 import { type CliIo, CommandContext, readInput } from "./context.ts";
@@ -110,6 +111,8 @@ ${example("rstore put greeting hello", "rstore put report - < report.pdf", "rsto
     });
 }
 
+const keyExists = "the key exists already";
+
 /** Keeping the value or the lease is possible only in a transaction. */
 async function put(
   client: Client,
@@ -120,9 +123,12 @@ async function put(
   const expected = ifAbsent === true ? 0n : ifRevision;
   const withLease = { previous, ...(lease !== undefined && { lease }) };
   if (value !== undefined && keepLease !== true) {
-    return client.put(key, value, {
-      ...withLease,
-      ...(expected !== undefined && { expectedModRevision: expected }),
+    const options = { ...withLease, ...(expected !== undefined && { expectedModRevision: expected }) };
+    return client.put(key, value, options).catch((error: unknown) => {
+      const exists = ifAbsent === true && error instanceof RstoreError && error.reason === "compare-failed";
+      throw exists
+        ? new CliError(exitCodes.notApplied, `${keyExists}; nothing was changed`, { cause: error })
+        : error;
     });
   }
   const kept = value === undefined ? { keepValue: true } : { value };
@@ -131,7 +137,8 @@ async function put(
     success: [{ type: "put", key, ...kept, ...withLease, ...(keepLease === true && { keepLease }) }],
   });
   if (succeeded) return { revision, previous: results[0].previous };
-  throw new CliError(exitCodes.notApplied, `the key's mod revision is not ${expected}; nothing was changed`);
+  const why = ifAbsent === true ? keyExists : `the key's mod revision is not ${expected}`;
+  throw new CliError(exitCodes.notApplied, `${why}; nothing was changed`);
 }
 
 async function valueFrom(io: CliIo, text: string | undefined, encoding: Encoding): Promise<Uint8Array> {
