@@ -1,10 +1,12 @@
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble } from "./outcome.ts";
+import { type Finding, progress, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { isNodeThere, type View } from "./view.ts";
 
 /** A stuck process is reported and not replaced, because the recovery of a large disk may take longer than this. */
 const STUCK_AFTER_SECONDS = 600;
+
+const CREATED_WITHIN_SECONDS = 20;
 
 /** Reports processes that the platform refuses to create, with its message; undefined: none is known. */
 export function explainRejected(view: View, slots: readonly number[]): Finding | undefined {
@@ -15,6 +17,20 @@ export function explainRejected(view: View, slots: readonly number[]): Finding |
   if (rejected.length === 0) return undefined;
   const message = `Kubernetes refuses to create the pods of ${describeSlots(view, rejected)}: correct spec, or the quotas and admission policies of the namespace`;
   return trouble("PodRejected", message);
+}
+
+/**
+ * Reports a start that is in progress. After 25 Events of a StatefulSet, Kubernetes sends one in five minutes, so a
+ * refusal of the pod may be unknown for that long.
+ */
+export function explainStart({ input }: View, { index, replica, report, kept, claim }: Slot): Finding {
+  const isLate = report.kind === "silent" && input.now - report.since >= CREATED_WITHIN_SECONDS * 1_000;
+  const isMissing = kept && replica === undefined && claim?.deleting !== true;
+  const message =
+    isMissing && isLate
+      ? `the pod of slot ${index} has not been created: a quota or an admission policy may refuse it, and Kubernetes can take five minutes to report that`
+      : `the process of slot ${index} is starting`;
+  return progress("MemberStarting", message);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { millisecondsFromTimestamp } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId } from "../api/v1alpha1/types.ts";
 import { howToEnd } from "./budget.ts";
-import { explainRejected, explainStuck } from "./explain-stuck.ts";
+import { explainRejected, explainStart, explainStuck } from "./explain-stuck.ts";
 import {
   describeMembers,
   describeSlot,
@@ -15,7 +15,7 @@ import {
   wantedSlots,
 } from "./membership.ts";
 import type { ConfiguredMember, Slot } from "./observation.ts";
-import { type Finding, mergeOutcomes, type Outcome, progress, trouble } from "./outcome.ts";
+import { type Finding, mergeOutcomes, type Outcome, trouble } from "./outcome.ts";
 import { canLose, hasMajorityOfSize } from "./quorum-guard.ts";
 import { START_GRACE_SECONDS } from "./rolling-change.ts";
 import { describeWaiting } from "./slots.ts";
@@ -261,9 +261,7 @@ function explainProcess(view: View, slot: Slot): Finding {
   const known =
     explainRejected(view, [slot.index]) ?? explainStuck(view, slot, view.voterAt(slot.index)?.name);
   if (known !== undefined) return known;
-  if (isStarting(view, slot)) {
-    return progress("MemberStarting", `the process of ${where} is starting`);
-  }
+  if (isStarting(view, slot)) return explainStart(view, slot);
   const [held] = explainHeld(view, slot);
   if (held !== undefined) return held;
   if (node.state === "unknown") {

@@ -12,6 +12,20 @@ conditions:
   Progressing: "True StartingReplicas: replicas are being started"
   Degraded: "True PodRejected: Kubernetes refuses to create the pods of slot 1 (rejected: exceeded quota: small): correct spec, or the quotas and admission policies of the namespace"
 ---
+title: "the pod of a member is not created, and Kubernetes has not said why"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 40, replica: none, kept: true }
+    - { says: member c }
+steps:
+  - "startSlot 1 # the slot needs a replica"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True StartingReplicas: replicas are being started; the pod of slot 1 has not been created: a quota or an admission policy may refuse it, and Kubernetes can take five minutes to report that"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
 title: "blank disk: a newcomer joins as learner, and the size does not change (B1, E11)"
 given:
   configuration: { voters: a b c, dead: b }

@@ -584,7 +584,7 @@ steps:
   - "startSlot 1 # the slot needs a replica"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Rolling: missing processes are being created from the new template: slot 1; the rolling change waits until every member is ready and has caught up: slot 1; replicas are being started; the process of slot 1 is starting"
+  Progressing: "True Rolling: missing processes are being created from the new template: slot 1; the rolling change waits until every member is ready and has caught up: slot 1; replicas are being started; the pod of slot 1 has not been created: a quota or an admission policy may refuse it, and Kubernetes can take five minutes to report that"
   Degraded: "True Rolling: not alive or not caught up: store-1"
 ---
 title: "pods of the new template are refused: the missing process is created from the reverted template"
@@ -600,7 +600,7 @@ steps:
   - "startSlot 1 # the slot needs a replica"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Rolling: missing processes are being created from the new template: slot 1; the rolling change waits until every member is ready and has caught up: slot 1; replicas are being started; the process of slot 1 is starting"
+  Progressing: "True Rolling: missing processes are being created from the new template: slot 1; the rolling change waits until every member is ready and has caught up: slot 1; replicas are being started; the pod of slot 1 has not been created: a quota or an admission policy may refuse it, and Kubernetes can take five minutes to report that"
   Degraded: "True Rolling: not alive or not caught up: store-1"
 ---
 title: "pods are refused and the majority is lost: the corrected template needs no quorum"
