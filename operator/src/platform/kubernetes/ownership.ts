@@ -16,12 +16,16 @@ export interface Obstacle {
  * Whether the object is owned by the store, by UID. An object without an owner counts as the store's if it has the
  * operator's labels: a deletion with `--cascade=orphan` leaves such objects behind.
  */
-export function isOwn(store: Pick<Store, "name" | "uid">, { metadata }: KubernetesObject): boolean {
+export function isOwn(
+  store: Pick<Store, "name" | "uid">,
+  { metadata }: KubernetesObject,
+  ownLabels = objectLabels(store),
+): boolean {
   const owners = metadata?.ownerReferences ?? [];
   if (owners.length > 0)
     return owners.some(({ uid, controller }) => controller === true && uid === store.uid);
   const labels = metadata?.labels ?? {};
-  return Object.entries(objectLabels(store)).every(([key, value]) => labels[key] === value);
+  return Object.entries(ownLabels).every(([key, value]) => labels[key] === value);
 }
 
 /** False for an object that was left by `--cascade=orphan`, or restored with its namespace. */
@@ -29,9 +33,16 @@ export function hasOwner({ metadata }: KubernetesObject): boolean {
   return (metadata?.ownerReferences ?? []).length > 0;
 }
 
-/** undefined: the name is free, or the object is the store's own. */
-export function obstacleFrom(store: Store, found: KubernetesObject | undefined): Obstacle | undefined {
-  if (found === undefined || isOwn(store, found)) return undefined;
+/**
+ * undefined: the name is free, or the object is the store's own.
+ * @param ownLabels those that the operator gives to this object
+ */
+export function obstacleFrom(
+  store: Store,
+  found: KubernetesObject | undefined,
+  ownLabels = objectLabels(store),
+): Obstacle | undefined {
+  if (found === undefined || isOwn(store, found, ownLabels)) return undefined;
   const { kind = "object", metadata } = found;
   const name = metadata?.name ?? "";
   const what = `the ${kind} ${name}`;

@@ -10,11 +10,16 @@ export function backupLabels({ name }: Pick<Store, "name">): Record<string, stri
   return { "app.kubernetes.io/name": "rstore-backup", "app.kubernetes.io/instance": name };
 }
 
+/** Of the Deployment and the NetworkPolicy. */
+export function backupObjectLabels(store: Pick<Store, "name">): Record<string, string> {
+  return { ...backupLabels(store), "app.kubernetes.io/managed-by": "rstore-operator" };
+}
+
 function metadata(store: Store) {
   return {
     name: names.backup(store),
     namespace: store.namespace,
-    labels: { ...backupLabels(store), "app.kubernetes.io/managed-by": "rstore-operator" },
+    labels: backupObjectLabels(store),
     ownerReferences: [ownerReference(store)],
   };
 }

@@ -212,3 +212,20 @@ it("says why its objects are refused, and leaves a Deployment of others alone", 
   });
   expect((await keep({ backup }, 0)).findings[0]).toMatchObject({ reason: "NameTaken" });
 });
+
+it("takes over its objects that lost their owner, by --cascade=orphan or a restore of the namespace", async () => {
+  await keep({ backup }, 0);
+  const keys = [deployment, "NetworkPolicy shop/demo-backup"];
+  const orphan = (): void => {
+    for (const key of keys) delete client.objects.get(key)!.metadata!.ownerReferences;
+    applied = new AppliedObjects();
+  };
+  orphan();
+  expect((await keep({ backup }, 1)).findings).toEqual([]);
+  for (const key of keys) {
+    expect(client.objects.get(key)?.metadata?.ownerReferences).toMatchObject([{ uid: "u-1" }]);
+  }
+  orphan();
+  await keep({}, 2);
+  expect(keys.filter((key) => client.objects.has(key))).toEqual([]);
+});

@@ -14,7 +14,12 @@ import type { StatusWriter } from "../status-writer.ts";
 import type { Store } from "../store.ts";
 import { replicaStatus, waitingDetail } from "../waiting-detail.ts";
 import { askBackup, type BackupReport } from "./ask-backup.ts";
-import { backupLabels, buildBackupDeployment, buildBackupPolicy } from "./build-backup.ts";
+import {
+  backupLabels,
+  backupObjectLabels,
+  buildBackupDeployment,
+  buildBackupPolicy,
+} from "./build-backup.ts";
 
 /** The objects are not watched. At rest they are read at this interval. */
 const CHECK_EVERY_MS = 300_000;
@@ -110,7 +115,7 @@ async function keepObjects(
   return unlessRefused(async () => {
     for (const object of wanted) {
       const found = await client.read(refOf(store, object));
-      const obstacle = obstacleFrom(store, found);
+      const obstacle = obstacleFrom(store, found, backupObjectLabels(store));
       if (obstacle !== undefined) return [trouble("NameTaken", obstacle.message)];
       if (object.kind === "Deployment") memory.refusal = refusalIn(found);
       assertMayAct();
@@ -149,7 +154,7 @@ async function removeBackup(parts: BackupParts): Promise<readonly Finding[]> {
   ] as const) {
     const ref = refOf(store, { apiVersion, kind });
     const found = await client.read(ref);
-    if (found === undefined || obstacleFrom(store, found) !== undefined) continue;
+    if (found === undefined || obstacleFrom(store, found, backupObjectLabels(store)) !== undefined) continue;
     assertMayAct();
     await client.delete(ref, { uid: found.metadata?.uid ?? "" });
   }
