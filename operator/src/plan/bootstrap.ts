@@ -147,7 +147,11 @@ function adopt(view: View, steps: readonly Step[]): Outcome {
       findings: [progress("Adopting", message), ...(restart.findings ?? []), ...troubles],
     };
   }
-  const reason = `adopt cluster ${clusterId} with ${counted(view.voters.length, "voter")}`;
+  const isRestoreIgnored = view.input.spec.restores === true && view.input.status.restore === undefined;
+  const note = isRestoreIgnored
+    ? ". spec.restoreFrom is ignored: to restore the backup instead, delete the store and its claims"
+    : "";
+  const reason = `adopt cluster ${clusterId} with ${counted(view.voters.length, "voter")}${note}`;
   return {
     steps: [...steps, { kind: "recordClusterId", clusterId, reason }],
     findings: [progress("Adopting", reason)],

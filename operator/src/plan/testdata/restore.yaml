@@ -99,9 +99,9 @@ given:
   status: { clusterId: null }
   configuration: { voters: a b c }
 steps:
-  - "recordClusterId c1 # adopt cluster c1 with 3 voters"
+  - "recordClusterId c1 # adopt cluster c1 with 3 voters. spec.restoreFrom is ignored: to restore the backup instead, delete the store and its claims"
 conditions:
-  Progressing: "True Adopting: adopt cluster c1 with 3 voters"
+  Progressing: "True Adopting: adopt cluster c1 with 3 voters. spec.restoreFrom is ignored: to restore the backup instead, delete the store and its claims"
 ---
 title: "a store that has lost its disks is not restored by itself"
 given:
