@@ -157,7 +157,8 @@ describe("the command line over TLS", () => {
 
   test("names the files of a certificate and a key that don't belong together", async () => {
     const [{ certFile }, { keyFile }] = [await authority.issue("one"), await authority.issue("other")];
-    expect(await runCli(["--cert-file", certFile, "--key-file", keyFile, "get", "a"])).toMatchObject({
+    const files = ["--cert-file", certFile, "--key-file", keyFile];
+    expect(await runCli(["--endpoints", "https://127.0.0.1:1", ...files, "get", "a"])).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(
         `the key in ${keyFile} does not belong to the first certificate in ${certFile}`,

@@ -39,4 +39,7 @@ export function prepareTests(): void {
     );
   }
   for (const name of Object.keys(process.env)) if (!isPassedToTests(name)) delete process.env[name];
+  // curl and gRPC would call a proxy for the tests' replicas. Tests that install packages may need the proxy.
+  const direct = [process.env.no_proxy ?? process.env.NO_PROXY, "localhost,127.0.0.1,::1"];
+  process.env.no_proxy = process.env.NO_PROXY = direct.filter(Boolean).join(",");
 }
