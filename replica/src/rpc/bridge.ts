@@ -26,7 +26,7 @@ export class Bridge {
     let request: ClientHttp2Stream;
     const cut = new AbortController();
     try {
-      request = this.#open().request({ ...fields }, { endStream: false, signal: cut.signal });
+      request = this.#open().request(withValidAuthority(fields), { endStream: false, signal: cut.signal });
     } catch {
       // A header field is invalid in requests.
       stream.reset("protocol");
@@ -55,6 +55,19 @@ export class Bridge {
     this.#session = session;
     return session;
   }
+}
+
+/** The characters of an authority (RFC 3986 §3.2). */
+const authorityPattern = /^[\w!$%&'()*+,.:;=@[\]~-]*$/;
+
+/**
+ * node:http2 resets a request whose authority has other characters. etcd serves such requests, and its clients for Go send
+ * them: 3.4 sends a whole URL, and 3.5.0 sends `#initially=[…]`.
+ */
+function withValidAuthority(fields: HeaderFields): HeaderFields {
+  return authorityPattern.test(fields[":authority"] ?? "")
+    ? { ...fields }
+    : { ...fields, ":authority": "invalid" };
 }
 
 const ignoredStream: StreamHandler = { data() {}, end() {}, closed() {} };
