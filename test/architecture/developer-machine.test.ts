@@ -43,8 +43,8 @@ it("turbo repeats cached tests when a document that they read has changed", () =
 });
 
 it("npm installs the project's Node.js also with NODE_ENV=production", () => {
-  // npm passes its settings on to scripts, and so to this test.
-  const env = { PATH: process.env.PATH, NODE_ENV: "production" };
+  // Without the npm_* variables, in which npm passes its settings on to this test.
+  const env = { PATH: process.env.PATH, HOME: process.env.HOME, NODE_ENV: "production" };
   const { stdout } = spawnSync("npm", ["ls", "--depth=0", "node"], { cwd: repositoryRoot, env });
   expect(String(stdout)).toMatch(/ node@\d+/);
 });

@@ -7,9 +7,18 @@ const programs = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/go
 export const chromiumPath: string | undefined =
   process.env.RSTORE_CHROMIUM ?? programs.find((path) => existsSync(path));
 
+/** Chromium calls its maker's servers by itself, for example for updates. These flags keep it on this machine. */
+const offline = [
+  "--no-proxy-server",
+  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.*",
+];
+
 /** Starts the browser without a window. Its sandbox does not work for root. */
 export function launchBrowser(): Promise<Browser> {
   if (chromiumPath === undefined) throw new Error("Chromium is not installed: apt-get install chromium");
   const isRoot = process.getuid?.() === 0;
-  return chromium.launch({ executablePath: chromiumPath, args: isRoot ? ["--no-sandbox"] : [] });
+  return chromium.launch({
+    executablePath: chromiumPath,
+    args: isRoot ? [...offline, "--no-sandbox"] : offline,
+  });
 }
