@@ -84,6 +84,12 @@ function addCreate(backup: Command, io: CliIo): void {
       "with --follow: serve /status, /metrics and /readyz about the backups, such as 127.0.0.1:4301",
       addressFrom,
     )
+    .addOption(
+      new Option(
+        "--unencrypted",
+        "write without a key although the backups there are encrypted (or RSTORE_UNENCRYPTED=true)",
+      ).conflicts("encryptionKeyFile"),
+    )
     .option("--serializable", "the answering member's own state, which may be stale; needs no majority")
     .addOption(
       new Option("--compression <method>", "by default zstd, or gzip where Node.js has no zstd").choices([

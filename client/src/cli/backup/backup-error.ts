@@ -10,3 +10,10 @@ export class BackupError extends CliError {
 
 /** The backup may be intact, but it was encrypted with another key than the given one. */
 export class WrongKeyError extends BackupError {}
+
+/** The backup is encrypted, and no key was given. */
+export class MissingKeyError extends CliError {
+  constructor(backup: string) {
+    super(exitCodes.usage, `${backup} is encrypted: give the key with --encryption-key-file`);
+  }
+}

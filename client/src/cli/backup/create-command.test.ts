@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
 
@@ -31,4 +31,64 @@ test("after a change of the encryption key, the next backup is a full copy", asy
   expect(afterRevision).toBe(0);
   expect(stderr).toContain("is encrypted with another key: no increment can follow it");
   expect(await backUp("2")).toMatchObject({ afterRevision: 50, stderr: "" });
+});
+
+describe("a backup without a key beside encrypted ones", () => {
+  async function encryptedPlace() {
+    const folder = mkdtempSync(join(tmpdir(), "rstore-keys-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const [place, keyFile] = [join(folder, "backups"), join(folder, "key")];
+    writeFileSync(keyFile, "1".repeat(64));
+    const { url } = await replica({ readBackup });
+    const backUp = (...flags: readonly string[]) =>
+      runCli(["--endpoints", url, "backup", "create", place, ...flags]);
+    const withKey = ["--encryption-key-file", keyFile];
+    expect(await backUp(...withKey)).toMatchObject({ code: 0 });
+    return { place, url, backUp, withKey };
+  }
+
+  const refusal = { code: 2, stderr: expect.stringMatching(/--encryption-key-file.*--unencrypted/) };
+
+  test.each([[[]], [["--incremental"]], [["--follow"]]])("is refused: %j", async (flags) => {
+    const { place, backUp } = await encryptedPlace();
+    expect(await backUp(...flags)).toMatchObject(refusal);
+    expect(readdirSync(place)).toHaveLength(1);
+  });
+
+  test("is refused although the newest one is damaged", async () => {
+    const { place, backUp, withKey } = await encryptedPlace();
+    const [full] = readdirSync(place);
+    await backUp("--incremental", ...withKey);
+    writeFileSync(join(place, readdirSync(place).find((name) => name !== full)!), "");
+    expect(await backUp("--incremental")).toMatchObject(refusal);
+  });
+
+  test("is a full copy with --unencrypted, which later increments continue without it", async () => {
+    const { backUp } = await encryptedPlace();
+    const first = await backUp("--incremental", "--unencrypted");
+    expect(first).toMatchObject({ code: 0, stdout: expect.stringContaining("the store up to") });
+    expect(first.stderr).toContain("is encrypted: no increment can follow it");
+    expect(await backUp("--incremental")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("the changes after revision 50"),
+    });
+  });
+
+  test.each([
+    ["true", 0],
+    ["false", 2],
+    ["", 2],
+  ])("with RSTORE_UNENCRYPTED=%s ends with code %i", async (value, code) => {
+    const { place, url } = await encryptedPlace();
+    const env = { RSTORE_UNENCRYPTED: value };
+    expect(await runCli(["--endpoints", url, "backup", "create", place], { env })).toMatchObject({ code });
+  });
+
+  test("--unencrypted is refused together with a key", async () => {
+    const { backUp, withKey } = await encryptedPlace();
+    expect(await backUp("--unencrypted", ...withKey)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("cannot be used with"),
+    });
+  });
 });

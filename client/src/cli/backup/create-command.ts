@@ -5,6 +5,7 @@ import type { Client } from "../../client.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
+import { MissingKeyError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { type CreateOptions, createNext } from "./create-backup.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
@@ -13,6 +14,7 @@ import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
 import { openBackup } from "./open-backup.ts";
 import { newestReached } from "./plan-restore.ts";
+import { refuseUnencrypted } from "./refuse-unencrypted.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { FileTarget } from "./targets/file-target.ts";
 import { FolderTarget } from "./targets/folder-target.ts";
@@ -23,6 +25,7 @@ export interface CreateFlags {
   readonly incremental?: boolean;
   readonly serializable?: boolean;
   readonly encryptionKeyFile?: string;
+  readonly unencrypted?: boolean;
   readonly compression?: Compression;
   readonly follow?: boolean;
   readonly every: number;
@@ -39,6 +42,11 @@ export async function runCreate(context: CommandContext, place: string, flags: C
       exitCodes.usage,
       `${place} is a single backup: increments need a folder or s3://bucket/prefix`,
     );
+  }
+  const { RSTORE_UNENCRYPTED } = io.env;
+  const mayBePlain = flags.unencrypted === true || RSTORE_UNENCRYPTED === "true";
+  if (flags.encryptionKeyFile === undefined && !mayBePlain && !(target instanceof FileTarget)) {
+    await refuseUnencrypted(target, await listed(target));
   }
   const ending = new AbortController();
   const releaseSignals = takeSignals(() => ending.abort(), ["SIGINT", "SIGTERM", "SIGHUP"]);
@@ -132,7 +140,8 @@ async function continued(
       await (await openBackup(target, entry, key)).close();
       found.push(entry);
     } catch (error) {
-      say(`${messageFrom(error)}: no increment can follow it`);
+      const why = error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);
+      say(`${why}: no increment can follow it`);
     }
   }
   return found;

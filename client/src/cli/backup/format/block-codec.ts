@@ -2,7 +2,7 @@ import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } f
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
 import { CliError, exitCodes } from "../../exit-codes.ts";
-import { BackupError, WrongKeyError } from "../backup-error.ts";
+import { BackupError, MissingKeyError, WrongKeyError } from "../backup-error.ts";
 import type { BackupEncryption, Compression } from "./header.ts";
 
 const TAG_BYTES = 16;
@@ -101,9 +101,7 @@ export function cipherFor(
   if (encryption.cipher !== "aes-256-gcm") {
     throw new BackupError(`${name} is encrypted with ${encryption.cipher}, which this rstore does not know`);
   }
-  if (key === undefined) {
-    throw new CliError(exitCodes.usage, `${name} is encrypted: give the key with --encryption-key-file`);
-  }
+  if (key === undefined) throw new MissingKeyError(name);
   if (keyCheckOf(key, encryption.salt) !== encryption.keyCheck) {
     throw new WrongKeyError(`${name} is encrypted with another key`);
   }

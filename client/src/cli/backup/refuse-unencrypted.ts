@@ -1,0 +1,40 @@
+import { CliError, exitCodes } from "../exit-codes.ts";
+import { MissingKeyError } from "./backup-error.ts";
+import { openBackup } from "./open-backup.ts";
+import type { BackupEntry } from "./targets/backup-name.ts";
+import type { BackupTarget } from "./targets/target.types.ts";
+
+/** Of each cluster, this many backups are tried until one has a readable header. */
+const TRIES_MAX = 5;
+
+/**
+ * Throws if the newest backup of any cluster in the place is encrypted. Other clusters count, because a restored store
+ * writes to the place of the old one.
+ */
+export async function refuseUnencrypted(
+  target: BackupTarget,
+  entries: readonly BackupEntry[],
+): Promise<void> {
+  const newestFirst = [...entries].sort((a, b) => b.timeMs - a.timeMs);
+  for (const cluster of new Set(entries.map(({ clusterId }) => clusterId))) {
+    const own = newestFirst.filter(({ clusterId }) => clusterId === cluster);
+    if (!(await isEncrypted(target, own.slice(0, TRIES_MAX)))) continue;
+    throw new CliError(
+      exitCodes.usage,
+      `the backups of cluster ${cluster} in ${target.name} are encrypted, and no key is given: give it with --encryption-key-file, or go on without encryption with --unencrypted (RSTORE_UNENCRYPTED=true)`,
+    );
+  }
+}
+
+/** Whether the first readable backup is encrypted. */
+async function isEncrypted(target: BackupTarget, entries: readonly BackupEntry[]): Promise<boolean> {
+  for (const entry of entries) {
+    try {
+      await (await openBackup(target, entry, undefined)).close();
+      return false;
+    } catch (error) {
+      if (error instanceof MissingKeyError) return true;
+    }
+  }
+  return false;
+}
