@@ -1,7 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createAuthority } from "@rstore/proto/certificates/issue";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 
@@ -80,4 +81,39 @@ test.each([
 ])("refuses %j without writing a file", async (argv, expected) => {
   expect(await make(...argv)).toMatchObject({ code: 2, stderr: expect.stringContaining(expected) });
   expect(readdirSync(folder)).toEqual([]);
+});
+
+/** Writes an authority that ends in this many days, and returns its end. */
+async function saveAuthority(days: number): Promise<Date> {
+  const endsMs = Math.floor(Date.now() / 1000) * 1000 + days * 86_400_000;
+  const { cert, key } = await createAuthority("earlier", { startsMs: 0, endsMs });
+  writeFileSync(join(folder, "ca.crt"), cert);
+  writeFileSync(join(folder, "ca.key"), key);
+  return new Date(endsMs);
+}
+
+test("a certificate ends with its authority at the latest, and the command says so", async () => {
+  const end = await saveAuthority(10);
+  const { stdout, stderr } = await make("a.example");
+  expect(new Date(certificate("a.example").validTo)).toEqual(end);
+  expect(stdout).toContain(`valid until ${end.toISOString().slice(0, 10)}`);
+  expect(stderr).toContain("the certificates end with their authority");
+});
+
+test("an authority that has expired issues nothing", async () => {
+  await saveAuthority(-1);
+  expect(await make("a.example")).toMatchObject({ code: 2, stderr: expect.stringContaining("expired at") });
+  expect(readdirSync(folder).sort()).toEqual(["ca.crt", "ca.key"]);
+});
+
+test("the key of an earlier authority beside a new ca.crt issues nothing", async () => {
+  await saveAuthority(1000);
+  const oldKey = readFileSync(join(folder, "ca.key"));
+  await saveAuthority(1000);
+  writeFileSync(join(folder, "ca.key"), oldKey);
+  expect(await make("a.example")).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("does not belong to the first certificate"),
+  });
+  expect(readdirSync(folder).sort()).toEqual(["ca.crt", "ca.key"]);
 });

@@ -1,8 +1,10 @@
+import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
 import { makeFolder } from "@rstore/proto/program/make-folder";
+import { certificateOfKey, decodePem } from "@rstore/proto/program/pem-files";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -62,7 +64,7 @@ export async function makeCertificates(context: CommandContext, options: Certifi
   const startsMs = Date.now() - CLOCKS_DIFFER_MS;
   const isNewAuthority = !existsSync(caFile);
   const authority = await authorityIn(folder, startsMs);
-  const endsMs = Date.now() + options.days * DAY_MS;
+  const endsMs = endWithin(context, authority, { caFile, days: options.days });
   for (const { certFile, keyFile, ...request } of wanted) {
     write(await issueCertificate(authority, { ...request, startsMs, endsMs }), certFile, keyFile);
   }
@@ -99,15 +101,39 @@ async function authorityIn(folder: string, startsMs: number): Promise<Issued> {
   if (missing.length === 1) {
     throw usage(`${missing[0]} is missing: put it back to issue certificates, or name another --folder`);
   }
-  if (missing.length === 0) {
-    return { cert: readFileSync(certFile, "utf8"), key: readFileSync(keyFile, "utf8") };
-  }
+  if (missing.length === 0) return readAuthority(certFile, keyFile);
   const authority = await createAuthority("Certificate authority for rstore", {
     startsMs,
     endsMs: Date.now() + AUTHORITY_DAYS * DAY_MS,
   });
   write(authority, certFile, keyFile);
   return authority;
+}
+
+/** After a change of the authority, a folder may have the new certificate beside the old key. */
+function readAuthority(certFile: string, keyFile: string): Issued {
+  try {
+    const [cert, key] = [decodePem(readFileSync(certFile)), decodePem(readFileSync(keyFile))];
+    return { cert: certificateOfKey({ cert, certFile, key, keyFile }).toString(), key: key.toString() };
+  } catch (error) {
+    throw usage(`${(error as Error).message}: name the --folder of the authority that is in use`);
+  }
+}
+
+/** Nobody accepts a certificate after the end of its authority. */
+function endWithin(
+  context: CommandContext,
+  authority: Issued,
+  { caFile, days }: { readonly caFile: string; readonly days: number },
+): number {
+  const wantedMs = Date.now() + days * DAY_MS;
+  const lastMs = Date.parse(new X509Certificate(authority.cert).validTo);
+  if (wantedMs <= lastMs) return wantedMs;
+  const end = new Date(lastMs).toISOString();
+  const advice = 'see "A new authority" in docs/guide/tls.md';
+  if (lastMs <= Date.now()) throw usage(`the authority ${caFile} expired at ${end}: ${advice}`);
+  context.progress(`the certificates end with their authority, at ${end}: ${advice}`);
+  return lastMs;
 }
 
 /** Only the owner may read the key. Neither file may exist. */
