@@ -8,7 +8,7 @@ export const tlsMessages = defineMessages({
     fields: {
       port: "whom the port serves: clients, members or metrics",
       names: "the hosts in the certificate",
-      until: "the end of its validity",
+      until: "the end of its validity, or of its authority's if that is earlier",
     },
     meaning: "The port uses this certificate for new connections. Open connections stay open.",
     action: NOTHING_TO_DO,

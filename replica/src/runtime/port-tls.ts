@@ -5,6 +5,8 @@ export interface PortTls {
   readonly certFile: string;
   readonly keyFile: string;
   readonly caFile: string | undefined;
+  /** Undefined for the peer port, whose certificate is checked against the peer URL. */
+  readonly clientUrl: string | undefined;
 }
 
 export type TlsPort = "client" | "peer" | "metrics";
@@ -18,5 +20,6 @@ export function tlsOf(config: ReplicaConfig, port: TlsPort): PortTls | undefined
     certFile: config[`${port}TlsCertFile`],
     keyFile: config[`${port}TlsKeyFile`],
     caFile: config[`${port}TlsCaFile`] || undefined,
+    clientUrl: port === "peer" ? undefined : config.clientAdvertise,
   };
 }

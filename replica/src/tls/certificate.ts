@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { createSecureContext } from "node:tls";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
+import { firstEnding } from "./first-ending.ts";
 
 export interface CertificateFiles {
   /** The certificate of this replica, followed by those of intermediate authorities. */
@@ -17,7 +18,10 @@ export interface Certificate {
   /** The hosts that it is valid for, such as `DNS:a.example, IP Address:10.0.0.1`. */
   readonly names: string;
   readonly startsMs: number;
+  /** The end of the certificate, or of one of its authorities if that is earlier. */
   readonly endsMs: number;
+  /** The subject of the authority that ends before the certificate. */
+  readonly endingAuthority: string | undefined;
 }
 
 /** Reads a certificate with its key and authorities. Rejects with an error for the administrator. */
@@ -30,13 +34,15 @@ export async function readCertificate({ certFile, keyFile, caFile }: Certificate
   const own = certificateOfKey({ cert, certFile, key, keyFile });
   if (caFile !== undefined && ca !== undefined) firstCertificate(ca, caFile);
   createSecureContext({ cert, key, ca });
+  const ending = firstEnding(own, ca === undefined ? [cert] : [cert, ca]);
   return {
     cert,
     key,
     ca,
     names: own.subjectAltName ?? "",
     startsMs: Date.parse(own.validFrom),
-    endsMs: Date.parse(own.validTo),
+    endsMs: Date.parse(ending.validTo),
+    endingAuthority: ending === own ? undefined : ending.subject.replaceAll("\n", ", "),
   };
 }
 

@@ -25,7 +25,7 @@ export function callerFrom(certificate: X509Certificate): PortCaller | undefined
   return { isAdministrator, isAt: (url) => isMember && isValidFor(certificate, url) };
 }
 
-function isValidFor(certificate: X509Certificate, url: string): boolean {
+export function isValidFor(certificate: X509Certificate, url: string): boolean {
   const host = hostOf(url);
   if (host === undefined) return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;

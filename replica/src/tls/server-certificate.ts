@@ -1,6 +1,8 @@
+import { X509Certificate } from "node:crypto";
 import { FatalError } from "../errors.ts";
 import type { Logger } from "../log.ts";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
+import { hostOf, isValidFor } from "./port-caller.ts";
 
 /** Files are read at this interval. Notifications of file systems miss the symbolic links of Kubernetes. */
 const READ_EVERY_MS = 5000;
@@ -9,7 +11,8 @@ const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_MS = 7 * DAY_MS;
 
 export interface ServerCertificateOptions {
-  readonly files: CertificateFiles;
+  /** A certificate that is valid for the host of `clientUrl` is replaced only by another such one. */
+  readonly files: CertificateFiles & { readonly clientUrl?: string | undefined };
   /** Whom the port serves, such as "clients". */
   readonly port: string;
   readonly log?: Logger | undefined;
@@ -25,8 +28,9 @@ export class ServerCertificate {
   readonly #users: ((certificate: Certificate) => void)[] = [];
   #current: Certificate;
   #flaw: string | undefined;
+  /** Why the files were refused at the last reading. */
   #refusal: string | undefined;
-  #isReported = false;
+  #reported: string | undefined;
   #isReading = false;
 
   /** Rejects with a FatalError if the files contain no usable certificate. */
@@ -66,7 +70,9 @@ export class ServerCertificate {
     const flaw = this.#flawAt(nowMs);
     return [
       ...(flaw === undefined ? [] : [`${subject} ${flaw}`]),
-      ...(this.#isReported ? [`the new TLS certificate for ${this.port} is not used: ${this.#refusal}`] : []),
+      ...(this.#reported === undefined
+        ? []
+        : [`the new TLS certificate for ${this.port} is not used: ${this.#reported}`]),
     ];
   }
 
@@ -75,7 +81,7 @@ export class ServerCertificate {
     const refusal = validityRefusal(this.#current, nowMs) ?? this.#flaw;
     if (refusal !== undefined) return refusal;
     const warningMs = Math.min(EXPIRY_WARNING_MS, (endsMs - startsMs) / 5);
-    return endsMs - nowMs < warningMs ? `expires at ${dateText(endsMs)}` : undefined;
+    return endsMs - nowMs < warningMs ? `expires at ${endText(this.#current)}` : undefined;
   }
 
   /** Uses the present files if they have changed and are valid. */
@@ -89,8 +95,7 @@ export class ServerCertificate {
         return;
       }
       const flaw = await this.#options.findFlaw?.(next);
-      // Callers would refuse the new certificate, so one that they accept stays in use.
-      const refusal = validityRefusal(next, Date.now()) ?? (this.#flaw === undefined ? flaw : undefined);
+      const refusal = this.#refusalOf(next, flaw, Date.now());
       if (refusal !== undefined) this.#refuse(`it ${refusal}`);
       else this.#use(next, flaw);
     } catch (error) {
@@ -98,6 +103,26 @@ export class ServerCertificate {
     } finally {
       this.#isReading = false;
     }
+  }
+
+  /** If callers would refuse the new certificate, one that they accept stays in use. */
+  #refusalOf(next: Certificate, flaw: string | undefined, nowMs: number): string | undefined {
+    // Callers may know another chain than the one that has expired, so renewals must go on.
+    const isChainNoWorse =
+      next.endingAuthority !== undefined && nowMs >= this.#current.endsMs && nowMs >= next.startsMs;
+    return (
+      (isChainNoWorse ? undefined : validityRefusal(next, nowMs)) ??
+      (this.#flaw === undefined ? flaw : undefined) ??
+      this.#lostHost(next)
+    );
+  }
+
+  #lostHost(next: Certificate): string | undefined {
+    const { clientUrl } = this.#options.files;
+    if (clientUrl === undefined) return undefined;
+    const hasHost = ({ cert }: Certificate): boolean => isValidFor(new X509Certificate(cert), clientUrl);
+    if (hasHost(next) || !hasHost(this.#current)) return undefined;
+    return `is not valid for ${hostOf(clientUrl)}, the host of --client-advertise`;
   }
 
   close(): void {
@@ -114,18 +139,17 @@ export class ServerCertificate {
 
   #forgetRefusal(): void {
     this.#refusal = undefined;
-    this.#isReported = false;
+    this.#reported = undefined;
   }
 
   /** Reported the second time, because certificate and key may be written one after the other. */
   #refuse(refusal: string): void {
     if (this.#refusal !== refusal) {
       this.#refusal = refusal;
-      this.#isReported = false;
       return;
     }
-    if (this.#isReported) return;
-    this.#isReported = true;
+    if (this.#reported === refusal) return;
+    this.#reported = refusal;
     const until = dateText(this.#current.endsMs);
     this.#options.log?.record("certificate.refused", { port: this.port, why: refusal, until });
   }
@@ -141,9 +165,15 @@ function isSame(one: Certificate, other: Certificate): boolean {
   return one.cert.equals(other.cert) && one.key.equals(other.key) && isCaSame;
 }
 
-function validityRefusal({ startsMs, endsMs }: Certificate, nowMs: number): string | undefined {
+function validityRefusal(certificate: Certificate, nowMs: number): string | undefined {
+  const { startsMs, endsMs } = certificate;
   if (nowMs < startsMs) return `is not valid before ${dateText(startsMs)}`;
-  return nowMs >= endsMs ? `expired at ${dateText(endsMs)}` : undefined;
+  return nowMs >= endsMs ? `expired at ${endText(certificate)}` : undefined;
+}
+
+function endText({ endsMs, endingAuthority }: Certificate): string {
+  const date = dateText(endsMs);
+  return endingAuthority === undefined ? date : `${date} with its authority "${endingAuthority}"`;
 }
 
 function dateText(atMs: number): string {

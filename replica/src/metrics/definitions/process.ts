@@ -35,7 +35,7 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
   },
   {
     name: "rstore_tls_certificate_expiry_timestamp_seconds",
-    help: "End of the validity of the TLS certificate in use, in seconds since 1970, by port; absent for ports without TLS.",
+    help: "End of the validity of the TLS certificate in use, or of its authority if that is earlier, in seconds since 1970, by port; absent for ports without TLS.",
     type: "gauge",
     labels: { port: ["clients", "members", "metrics"] },
     read: ({ certificates }) =>

@@ -1,0 +1,31 @@
+import { X509Certificate } from "node:crypto";
+
+const pemCertificates = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+/**
+ * The certificate that ends first among `own` and its authorities in these PEM files. Callers refuse `own` from then on. Of
+ * several chains, such as those of a renewed authority, the one that lasts longest counts.
+ */
+export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509Certificate {
+  const texts = pems.flatMap((pem) => pem.toString("latin1").match(pemCertificates) ?? []);
+  const others = [...new Set(texts)]
+    .map((text) => new X509Certificate(text))
+    .filter(({ raw }) => !raw.equals(own.raw));
+  return firstInChain(own, others);
+}
+
+function firstInChain(certificate: X509Certificate, others: readonly X509Certificate[]): X509Certificate {
+  if (isIssuedBy(certificate, certificate)) return certificate;
+  const issuers = others.filter((other) => isIssuedBy(certificate, other));
+  const rest = others.filter((other) => !issuers.includes(other));
+  const [best] = issuers.map((issuer) => firstInChain(issuer, rest)).sort((a, b) => endsMs(b) - endsMs(a));
+  return best !== undefined && endsMs(best) < endsMs(certificate) ? best : certificate;
+}
+
+function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
+  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+}
+
+function endsMs({ validTo }: X509Certificate): number {
+  return Date.parse(validTo);
+}

@@ -1,0 +1,139 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
+import { opensslAuthority } from "@rstore/proto/testing/test-authority";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { ServerCertificate } from "./server-certificate.ts";
+
+const DAY_MS = 86_400_000;
+const nowMs = Math.floor(Date.now() / 1000) * 1000;
+const folder = mkdtempSync(join(tmpdir(), "rstore-server-certificate-"));
+const files = {
+  certFile: join(folder, "a.crt"),
+  keyFile: join(folder, "a.key"),
+  caFile: join(folder, "ca.crt"),
+  clientUrl: "https://a.example:4001",
+};
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const lasting = (days: number) => ({ startsMs: nowMs - 100 * DAY_MS, endsMs: nowMs + days * DAY_MS });
+const issue = (authority: Issued, host = "a.example"): Promise<Issued> =>
+  issueCertificate(authority, { name: host, hosts: [host, "localhost"], ...lasting(365) });
+
+function save({ cert, key }: Issued, ...authorities: readonly Issued[]): void {
+  writeFileSync(files.certFile, cert);
+  writeFileSync(files.keyFile, key);
+  writeFileSync(files.caFile, authorities.map((authority) => authority.cert).join(""));
+}
+
+async function open(): Promise<ServerCertificate> {
+  const certificate = await ServerCertificate.open({ files, port: "clients", readEveryMs: 60_000 });
+  onTestFinished(() => certificate.close());
+  return certificate;
+}
+
+/** A refusal is reported at the second reading. */
+async function readTwice(certificate: ServerCertificate): Promise<void> {
+  await certificate.read();
+  await certificate.read();
+}
+
+describe("a certificate for another host", () => {
+  test("does not replace one for the host that clients are sent to", async () => {
+    const root = await createAuthority("root", lasting(1000));
+    save(await issue(root), root);
+    const certificate = await open();
+    const { current } = certificate;
+    save(await issue(root, "b.example"), root);
+    await readTwice(certificate);
+    expect(certificate.current).toBe(current);
+    expect(certificate.problems(nowMs)).toEqual([
+      expect.stringContaining("is not used: it is not valid for a.example, the host of --client-advertise"),
+    ]);
+    save(await issue(root), root);
+    await certificate.read();
+    expect(certificate.current).not.toBe(current);
+    expect(certificate.problems(nowMs)).toEqual([]);
+  });
+
+  test("is used and renewed if the replica started with one, such as that of a load balancer", async () => {
+    const root = await createAuthority("root", lasting(1000));
+    save(await issue(root, "balancer.example"), root);
+    const certificate = await open();
+    const { current } = certificate;
+    save(await issue(root, "balancer.example"), root);
+    await readTwice(certificate);
+    expect(certificate.current).not.toBe(current);
+    expect(certificate.problems(nowMs)).toEqual([]);
+  });
+});
+
+describe("a certificate whose authority ends first", () => {
+  test("ends with its root, and is reported before and after that", async () => {
+    const root = await createAuthority("root", lasting(30));
+    save(await issue(root), root);
+    const certificate = await open();
+    expect(certificate.current.endsMs).toBe(nowMs + 30 * DAY_MS);
+    expect(certificate.problems(nowMs)).toEqual([]);
+    expect(certificate.problems(nowMs + 29 * DAY_MS)).toEqual([
+      expect.stringMatching(/expires at \S+ with its authority "CN=root"$/),
+    ]);
+    expect(certificate.problems(nowMs + 31 * DAY_MS)).toEqual([
+      expect.stringMatching(/expired at \S+ with its authority "CN=root"$/),
+    ]);
+  });
+
+  test("ends with the intermediate certificate in its file", async () => {
+    const root = opensslAuthority({ name: "root" });
+    const site = opensslAuthority({ name: "site", issuer: root, days: 30 });
+    const { cert, key } = await issue(site);
+    save({ cert: cert + site.cert, key }, root);
+    expect((await open()).problems(nowMs + 31 * DAY_MS)).toEqual([
+      expect.stringMatching(/expired at \S+ with its authority "O=Company, CN=site"$/),
+    ]);
+  });
+
+  test("does not end with an authority that was renewed, or with another one in the file", async () => {
+    const old = opensslAuthority({ name: "root", days: 1 });
+    const renewed = opensslAuthority({ name: "root", key: old.key, days: 1000 });
+    const other = await createAuthority("other", lasting(-1));
+    save(await issue(old), other, old, renewed);
+    expect((await open()).current.endsMs).toBe(nowMs + 365 * DAY_MS);
+  });
+
+  test("does not replace one that works after its authority has expired", async () => {
+    const root = await createAuthority("root", lasting(1000));
+    const expired = await createAuthority("expired", lasting(-1));
+    save(await issue(root), root);
+    const certificate = await open();
+    const { current } = certificate;
+    save(await issue(expired), expired);
+    await readTwice(certificate);
+    expect(certificate.current).toBe(current);
+    expect(certificate.problems(nowMs)).toEqual([expect.stringContaining("is not used: it expired at")]);
+  });
+
+  test("is still renewed if the authority of the one in use has expired as well", async () => {
+    const expired = await createAuthority("expired", lasting(-1));
+    save(await issue(expired), expired);
+    const certificate = await open();
+    const { current } = certificate;
+    save(await issue(expired), expired);
+    await certificate.read();
+    expect(certificate.current).not.toBe(current);
+  });
+});
+
+test("refused files stay a problem while the reason changes", async () => {
+  const root = await createAuthority("root", lasting(1000));
+  save(await issue(root), root);
+  const certificate = await open();
+  writeFileSync(files.keyFile, "");
+  await readTwice(certificate);
+  writeFileSync(files.certFile, "");
+  await certificate.read();
+  expect(certificate.problems(nowMs)).toEqual([expect.stringContaining("contains no private key")]);
+  await certificate.read();
+  expect(certificate.problems(nowMs)).toEqual([expect.stringContaining("contains no certificate")]);
+});
