@@ -140,7 +140,8 @@ export const processMessages = defineMessages({
     text: "problem solved: {problem}",
     fields: { problem: "as in `problem.raised`", lastedMs: "since `problem.raised`" },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["problem"] },
-    meaning: "The problem of an earlier `problem.raised` no longer exists.",
+    meaning:
+      "The problem of an earlier `problem.raised` no longer exists. A problem that only changes, such as a certificate that expires and then has expired, is raised again in its new words instead.",
     action: NOTHING_TO_DO,
   },
   "metrics.failed": {

@@ -46,3 +46,27 @@ test("a problem is logged when it begins and when it ends, not at each check", (
     ["problem.cleared", { problem: "b", lastedMs: 3000 }],
   ]);
 });
+
+const certificate = "the TLS certificate for";
+
+test.each([
+  [`${certificate} clients expires at noon`, `${certificate} clients expired at noon`, false],
+  [`${certificate} clients expires at noon`, `${certificate} members expired at noon`, true],
+  [
+    "the new TLS certificate for members is not used: a.key contains no private key",
+    "the new TLS certificate for members is not used: it expired at noon",
+    false,
+  ],
+  ["the store has reached its quota (--quota-bytes)", "the disk is almost full with other files", false],
+  ["no leader is known", "removed from the cluster", false],
+  ["no leader is known", "the disk is almost full", true],
+])('when "%s" gives way to "%s", it is logged as solved: %s', (before, after, isSolved) => {
+  const ids: string[] = [];
+  const log: Logger = { isDebug: false, record: (id) => void ids.push(id) };
+  let problems = [before];
+  const watch = new ProblemWatch({ problems: () => problems, clock: systemClock, log });
+  watch.check();
+  problems = [after];
+  watch.check();
+  expect(ids).toEqual(["problem.raised", "problem.raised", ...(isSolved ? ["problem.cleared"] : [])]);
+});

@@ -5,6 +5,16 @@ const CHECK_EVERY_MS = 1000;
 /** Enough to join a cluster, or to find its leader and catch up. */
 const START_MS = 5000;
 
+/** A problem that gives way to another one of the same subject has changed, and is not solved. */
+const subjects: readonly RegExp[] = [
+  ...["clients", "members", "metrics"].flatMap((port) => [
+    new RegExp(`^the TLS certificate for ${port} `),
+    new RegExp(`^the new TLS certificate for ${port} `),
+  ]),
+  /^(the disk is almost full|the store has reached its quota)/,
+  /^(no leader is known|has not caught up|removed from the cluster|the store was lost|stopping)/,
+];
+
 interface ProblemWatchParts {
   readonly problems: () => readonly string[];
   readonly clock: Pick<Clock, "nowMs" | "after">;
@@ -43,9 +53,15 @@ export class ProblemWatch {
       if (sinceMs === undefined) log.record("problem.raised", { problem });
       found.set(problem, sinceMs ?? atMs);
     }
+    const raised = [...found.keys()].filter((problem) => !this.#known.has(problem));
     for (const [problem, sinceMs] of this.#known) {
-      if (!found.has(problem)) log.record("problem.cleared", { problem, lastedMs: atMs - sinceMs });
+      if (found.has(problem) || raised.some((next) => isSameSubject(problem, next))) continue;
+      log.record("problem.cleared", { problem, lastedMs: atMs - sinceMs });
     }
     this.#known = found;
   }
+}
+
+function isSameSubject(one: string, other: string): boolean {
+  return subjects.some((subject) => subject.test(one) && subject.test(other));
 }
