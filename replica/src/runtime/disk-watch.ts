@@ -2,6 +2,9 @@ import type { Logger } from "../log.ts";
 import type { DiskReport, DiskSpace } from "../storage/disk-space.ts";
 import { ReplicaError } from "./replica-api.ts";
 
+const NO_INODES =
+  "the disk has no free inodes (df -i), so the replica ends when its log needs a new file: remove other files";
+
 /** Checks the disk periodically and reports which writes are accepted (B11). */
 export class DiskWatch {
   readonly #space: DiskSpace;
@@ -26,6 +29,12 @@ export class DiskWatch {
     }
     const id = state === "full" ? "disk.full" : "disk.low";
     this.#log.record(id, { problem: this.problem(), before, cause: reason, freeBytes });
+  }
+
+  /** {@link problem}, and problems of the disk that refuse no puts. */
+  problems(): string[] {
+    const inodes = this.report.isOutOfInodes === true ? NO_INODES : undefined;
+    return [this.problem(), inodes].filter((problem) => problem !== undefined);
   }
 
   /** The reason why puts are refused; undefined if they are accepted. */

@@ -37,6 +37,7 @@ const disk = {
   report: { state: "ok" },
   check: () => Promise.resolve(),
   problem: () => undefined,
+  problems: () => [],
 } as unknown as DiskWatch;
 
 const versions = new PeerVersions({ clusterVersionSupported: 1, clusterVersionMax: 0 }, limits);
@@ -86,7 +87,7 @@ describe("what a replica is", () => {
       limits,
       diskRefusals: new DiskRefusals(systemClock, limits),
     };
-    const full = { report: { state: "full" }, problem: () => "the disk is almost full" };
+    const full = { report: { state: "full" }, problems: () => ["the disk is almost full"] };
     const replica = new Replica({ ...parts, disk: full as unknown as DiskWatch });
     lifecycle.start(transport);
     expect(replica.readiness()).toEqual(["not initialised: the replica belongs to no cluster"]);

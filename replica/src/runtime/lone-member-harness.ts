@@ -25,6 +25,7 @@ export const silentTransport = { setPeers: () => {}, send: () => {} } as unknown
 export const healthyDisk = {
   check: async () => {},
   problem: () => undefined,
+  problems: () => [],
   report: { state: "ok", freeBytes: Number.POSITIVE_INFINITY },
 } as unknown as DiskWatch;
 

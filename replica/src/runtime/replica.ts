@@ -116,13 +116,13 @@ export class Replica implements ReplicaApi, StateReads {
 
   /** All problems of the replica, including those that do not make it unready. */
   problems(): readonly string[] {
-    const disk = this.#parts.disk.problem();
+    const disk = this.#parts.disk.problems();
     const refused = this.#isDiskRefused ? "peers refuse the disk as an old copy" : undefined;
     const other = this.#parts.diskRefusals.otherProcess(this.#lifecycle.identity().memberId);
     const { resetting } = this.#lifecycle;
     const isLeaking = !resetting && this.#lifecycle.directory.snapshots.storeLeaksPages;
     const leaks = isLeaking ? LEAKING_STORE : undefined;
-    const further = [refused, other, leaks, disk, this.#stalledDisk()].filter(
+    const further = [refused, other, leaks, ...disk, this.#stalledDisk()].filter(
       (problem) => problem !== undefined,
     );
     return [...this.#notServing(0), ...further, ...(this.#parts.hostProblems?.() ?? [])];

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { FatalError } from "../errors.ts";
-import type { FileSystem, Machine, OpenFile } from "./machine.types.ts";
+import type { FileSystem, Machine, OpenFile, Space } from "./machine.types.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import type { StorageFaults, StorageUsage } from "./types.ts";
 
@@ -19,11 +19,9 @@ const fileGrowthShare = 8;
  */
 export type DiskState = "ok" | "low" | "full";
 
-export interface DiskReport {
+export interface DiskReport extends Space {
   readonly state: DiskState;
   readonly reason: "quota" | "disk" | undefined;
-  readonly freeBytes: number;
-  readonly totalBytes: number;
   readonly usedBytes: number;
   readonly hasReserve: boolean;
   /** The file system has little space, though free pages in the replica's own files may suffice for puts. */
@@ -49,11 +47,6 @@ export interface DiskSpaceOptions {
   readonly unwrittenBytes?: () => number;
   readonly machine?: Machine;
   readonly faults?: StorageFaults;
-}
-
-interface Space {
-  readonly freeBytes: number;
-  readonly totalBytes: number;
 }
 
 export async function measureSpace(

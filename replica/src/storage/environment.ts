@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { type GuardOptions, guardWrite } from "./guard-write.ts";
-import { isDamage, isFull } from "./io-error.ts";
+import { FULL_DISK_ADVICE, isDamage, isFull } from "./io-error.ts";
 import type { EngineTable, EngineView, Machine, TableEngine } from "./machine.types.ts";
 import type { StorageUsage } from "./types.ts";
 
@@ -75,7 +75,11 @@ export class Environment {
     const { name, gate } = this.options;
     if (isDamage(cause)) return this.options.damaged(`a write failed (${describe(cause)})`, cause);
     if (isFull(cause) || (hasCode(cause) && (await this.#hasNoSpace()))) {
-      return gate.raise("diskFull", `the disk is full: a write to ${name}/ failed`, cause);
+      return gate.raise(
+        "diskFull",
+        `the disk is full: a write to ${name}/ failed; ${FULL_DISK_ADVICE}`,
+        cause,
+      );
     }
     return gate.raise("diskFailed", `a write to ${name}/ failed: ${describe(cause)}`, cause);
   }

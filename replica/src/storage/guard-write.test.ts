@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FatalGate } from "./fatal-gate.ts";
-import { guardWrite } from "./guard-write.ts";
+import { guardWrite, raiseWriteFailure } from "./guard-write.ts";
 
 function write() {
   const timers: (() => void)[] = [];
@@ -36,4 +36,9 @@ it("a write that takes too long ends the process", async () => {
   const ended = expect(written).rejects.toThrow("did not reach the disk within 30 s");
   for (let slice = 0; slice < 30; slice++) timers.shift()!();
   await ended;
+});
+
+it("the error for a full disk names the causes that leave free bytes", () => {
+  const { message } = raiseWriteFailure(new FatalGate(() => {}), { code: "ENOSPC" });
+  expect(message).toMatch(/inodes.*df -i.*quota/);
 });

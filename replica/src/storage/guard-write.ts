@@ -1,5 +1,5 @@
 import type { FatalGate } from "./fatal-gate.ts";
-import { isFull } from "./io-error.ts";
+import { FULL_DISK_ADVICE, isFull } from "./io-error.ts";
 import type { StorageFaults } from "./types.ts";
 
 export interface GuardOptions {
@@ -62,7 +62,9 @@ function afterSlices(after: GuardOptions["after"], delayMs: number, callback: ()
 
 /** The error for a failed write to `log/`. */
 export function raiseWriteFailure(gate: FatalGate, cause: unknown): Error {
-  if (isFull(cause)) return gate.raise("diskFull", "the disk is full: a write to log/ failed", cause);
+  if (isFull(cause)) {
+    return gate.raise("diskFull", `the disk is full: a write to log/ failed; ${FULL_DISK_ADVICE}`, cause);
+  }
   const message = cause instanceof Error ? cause.message : String(cause);
   return gate.raise("diskFailed", `a write to log/ failed: ${message}`, cause);
 }

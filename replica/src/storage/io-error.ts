@@ -33,3 +33,6 @@ export function diskReason(error: unknown): "diskFull" | "diskFailed" | undefine
   if (isFull(error)) return "diskFull";
   return failedCodes.has(codeOf(error)) ? "diskFailed" : undefined;
 }
+
+/** A disk that refuses writes as full may still show free bytes. */
+export const FULL_DISK_ADVICE = "look at its space (df -h), its inodes (df -i) and this user's quota";

@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { FatalError } from "../errors.ts";
-import { diskReason } from "./io-error.ts";
+import { diskReason, FULL_DISK_ADVICE } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 
 export interface Layout {
@@ -77,10 +77,13 @@ export async function flushFile(files: FileSystem, path: string): Promise<void> 
 /** Turns an error of the file system into the error that ends the process. */
 export function unusable(directory: string, cause: unknown): FatalError {
   if (cause instanceof FatalError) return cause;
-  const { message } = cause as Error;
+  const { message, code } = cause as NodeJS.ErrnoException;
   const reason = diskReason(cause) ?? "directoryUnusable";
+  const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";
   const hint =
-    reason === "diskFull" ? "free some space" : "it must be a directory that this user may write to";
+    reason === "diskFull"
+      ? `the disk is full; ${FULL_DISK_ADVICE}`
+      : `it must be a directory that this user may write to${owner}`;
   return new FatalError(reason, `the data directory ${directory} cannot be used (${message}): ${hint}`, {
     cause,
   });

@@ -47,9 +47,16 @@ export interface FileSystem {
   /** Removes a file, or a folder with its contents, if it exists. */
   remove(path: string): Promise<void>;
   syncFolder(path: string): Promise<void>;
-  space(path: string): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
+  space(path: string): Promise<Space>;
   /** Writes a file and flushes it with its folder synchronously, for a process that is about to end. */
   writeFileDurably(path: string, data: string): void;
+}
+
+export interface Space {
+  readonly freeBytes: number;
+  readonly totalBytes: number;
+  /** No file can be created, however many bytes are free. */
+  readonly isOutOfInodes?: boolean;
 }
 
 export interface OpenFile {

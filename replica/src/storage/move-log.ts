@@ -1,7 +1,7 @@
 import { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
-import { diskReason } from "./io-error.ts";
+import { diskReason, FULL_DISK_ADVICE } from "./io-error.ts";
 import { durableRename } from "./layout.ts";
 import { LogCopy } from "./log-copy.ts";
 import type { LogMedium } from "./log-medium.types.ts";
@@ -129,7 +129,9 @@ async function giveUp({ gate, layout, machine }: OpenContext, error: unknown): P
     return gate.raise(reason, `the log could not be moved: ${error}`, error);
   await machine.files.remove(layout.log);
   if (!reason) return error;
-  return new StorageError("noSpace", "the log is not moved: the disk is full", { cause: error });
+  return new StorageError("noSpace", `the log is not moved: the disk is full; ${FULL_DISK_ADVICE}`, {
+    cause: error,
+  });
 }
 
 /**

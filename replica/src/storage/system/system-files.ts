@@ -80,8 +80,9 @@ export const systemFiles: FileSystem = {
     }
   },
   async space(path) {
-    const { bavail, blocks, bsize } = await statfs(path);
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+    const { bavail, blocks, bsize, files, ffree } = await statfs(path);
+    // File systems without a limit, such as Btrfs, report no inodes at all.
+    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, isOutOfInodes: files > 0 && ffree === 0 };
   },
   writeFileDurably(path, data) {
     const file = openSync(path, "w", fileMode);
