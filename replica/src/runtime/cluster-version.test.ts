@@ -118,6 +118,12 @@ describe("members that hold the cluster version back", () => {
     expect(version.heldBackBy(2)).toMatchObject(unknown);
   });
 
+  test("are described as removed if they have left and don't answer", () => {
+    const { version, silence } = setUp();
+    silence(4n);
+    expect(version.waitsFor()).toEqual([expect.stringMatching(/^member r4 .* was removed .* 30 s$/)]);
+  });
+
   test("are named in the error for a feature that needs it", () => {
     const { versions, version } = setUp();
     expect(() => version.expect(1, "puts")).not.toThrow();

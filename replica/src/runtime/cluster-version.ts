@@ -51,7 +51,7 @@ export class ClusterVersion {
 
   /** The members that don't support this version. Former members count while the leader sends them entries. */
   heldBackBy(version: number): VersionHolder[] {
-    const { member: self, versions } = this.#parts;
+    const { member: self, versions, limits } = this.#parts;
     const { configuration, members: followers, leavers } = self.node.status();
     // A leader that no longer hears from a member may not know that its connections are gone.
     const silent = new Set(
@@ -62,7 +62,10 @@ export class ClusterVersion {
     for (const member of members) {
       const support =
         member === self.id ? versions.own : silent.has(member) ? undefined : versions.of(member);
-      const why = whyNot(version, support);
+      const why =
+        support === undefined && leavers.some(({ id }) => id === member)
+          ? `was removed and is not connected: the leader waits for it up to ${limits.leaverMaxMs / 1000} s`
+          : whyNot(version, support);
       if (why !== undefined) holders.push({ member, why });
     }
     return holders;

@@ -3,12 +3,13 @@ import { formatId } from "@rstore/proto/words/ids";
 import { expect, test, vi } from "vitest";
 import type { Logger } from "../log.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
+import { PeerError } from "../transport/peer-error.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import { Joiner } from "./joiner.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
 import type { ReplicaApi } from "./replica-api.ts";
 
-/** Creates the joiner of member 4. Every call to another member returns `answer`. `left` is the member id in the file `left`. */
+/** Creates the joiner of member 4. Every call to another member returns or throws `answer`. `left` is the member id in the file `left`. */
 function createJoiner(api: object, answer: object, left?: bigint) {
   const clock = new ManualClock();
   const record = vi.fn();
@@ -16,7 +17,8 @@ function createJoiner(api: object, answer: object, left?: bigint) {
   const readFile = async () => (left === undefined ? undefined : Buffer.from(formatId(left)));
   const joiner = new Joiner({
     api: api as ReplicaApi,
-    call: (async () => answer) as unknown as CallPeerPort,
+    call: (() =>
+      answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer)) as unknown as CallPeerPort,
     config: { dataDir: "data", join: "http://a.example:4101", joinToken: "" },
     files: { readFile, remove } as unknown as FileSystem,
     clock,
@@ -41,6 +43,20 @@ test("a replica that was added, and that no leader reaches at its advertised URL
   expect(record).toHaveBeenCalledWith("replica.join.waits", {
     peerUrl: "http://a.example:4101",
     why: expect.stringContaining("has not reached it at http://d.example since"),
+  });
+});
+
+test("a replica that asks a member of version 0.1.0 says how it can be added", async () => {
+  const { joiner, clock, record } = createJoiner(
+    { identity: () => identity, status: () => ({ role: "uninitialized" }) },
+    new PeerError("internal", "HTTP status 404"),
+  );
+  joiner.start();
+  await clock.idle(1_000);
+  joiner.stop();
+  expect(record).toHaveBeenCalledWith("replica.join.waits", {
+    peerUrl: "http://a.example:4101",
+    why: expect.stringMatching(/version 0\.1\.0.*rstore member add/),
   });
 });
 

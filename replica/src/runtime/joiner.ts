@@ -141,7 +141,7 @@ export class Joiner {
       else this.#addedMs = undefined;
     } catch (error) {
       this.#leaderPeerUrl = "";
-      log.record("replica.join.waits", { peerUrl, why: error instanceof Error ? error.message : `${error}` });
+      log.record("replica.join.waits", { peerUrl, why: whyNotJoined(error) });
     }
   }
 
@@ -176,4 +176,10 @@ export class Joiner {
   #others(ownPeerUrl = this.#parts.api.identity().peerUrl): readonly string[] {
     return this.#peerUrls.filter((url) => url !== ownPeerUrl);
   }
+}
+
+function whyNotJoined(error: unknown): string {
+  const message = error instanceof Error ? error.message : `${error}`;
+  if (message !== "HTTP status 404") return message;
+  return `it does not know the call to join (${message}). If it is a member of version 0.1.0, add this replica with "rstore member add"; otherwise check the port in --join`;
 }
