@@ -90,20 +90,42 @@ async function eachStatus(
   return Promise.all(endpoints.map(one));
 }
 
-/** The client URLs of all members if an endpoint returns them, otherwise the given endpoints. */
+/**
+ * The client URLs of all members, and the given endpoints that belong to other clusters. Just the given endpoints if none
+ * returns the members.
+ */
 async function allEndpoints(context: CommandContext, given: boolean): Promise<string[]> {
   if (given) return context.endpoints;
   try {
-    const { members } = await context.withClient((client) =>
+    const { header, members } = await context.withClient((client) =>
       client.listMembers({ consistency: "serializable" }),
     );
     const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl)).filter((url) => url !== "");
+    if (urls.length === 0) return context.endpoints;
     // A member and the one that replaces it on the same host share a URL until the change ends.
-    return urls.length > 0 ? [...new Set(urls)] : context.endpoints;
+    return [...new Set(urls), ...(await foreignEndpoints(context, header.clusterId, urls))];
   } catch (error) {
     if (error instanceof RstoreError) return context.endpoints;
     throw error;
   }
+}
+
+/** Each of several clusters looks healthy by itself, while clients write to any of them (B3). */
+async function foreignEndpoints(
+  context: CommandContext,
+  clusterId: bigint,
+  memberUrls: readonly string[],
+): Promise<string[]> {
+  if (context.endpoints.length === 1) return [];
+  const timeoutMs = Math.min(context.options.timeout, silentMemberMs);
+  const asked = await Promise.all(
+    context.endpoints
+      .filter((endpoint) => !memberUrls.includes(endpoint))
+      .map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs)),
+  );
+  return asked
+    .filter(({ result }) => ![0n, clusterId].includes(result?.header.clusterId ?? 0n))
+    .map(({ endpoint }) => endpoint);
 }
 
 function addStatus(program: Command, io: CliIo): void {
@@ -123,12 +145,8 @@ function addStatus(program: Command, io: CliIo): void {
         if (error !== undefined) context.progress(`${endpoint}: ${error.message}`);
         for (const problem of result?.problems ?? []) context.progress(`${endpoint}: ${problem}`);
       }
-      const clusters = clustersOf(all.map(({ result }) => result));
-      if (clusters.length > 1) {
-        context.progress(
-          `they belong to different clusters, ${clusters.join(" and ")}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`,
-        );
-      }
+      const split = splitText(all.map(({ result }) => result));
+      if (split !== undefined) context.progress(split);
       if (all.every(({ result }) => result === undefined)) throw noneReached(context, endpoints);
       if (all.every(({ result }) => result?.role === "uninitialized")) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
@@ -141,9 +159,12 @@ function addStatus(program: Command, io: CliIo): void {
     });
 }
 
-function clustersOf(all: readonly (ReplicaStatus | undefined)[]): string[] {
+/** Undefined unless the replicas belong to different clusters. */
+function splitText(all: readonly (ReplicaStatus | undefined)[]): string | undefined {
   const ids = new Set(all.map((one) => one?.header.clusterId ?? 0n));
-  return [...ids].filter((id) => id !== 0n).map(idText);
+  const clusters = [...ids].filter((id) => id !== 0n).map(idText);
+  if (clusters.length <= 1) return undefined;
+  return `the replicas belong to different clusters, ${clusters.join(" and ")}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
 }
 
 /** Also if the others answer with empty disks, or as learners on new ones. */
@@ -243,13 +264,13 @@ function addHealth(program: Command, io: CliIo): void {
       const all = await Promise.all(
         endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
       );
-      const healthy = ({ error, problems }: Health) => error === undefined && problems?.length === 0;
+      const healthy = ({ error, status }: Health) => error === undefined && status?.problems.length === 0;
       await context.print(
         all.map((one) => ({
           endpoint: one.endpoint,
           healthy: healthy(one),
           ...(one.result !== undefined && { tookMs: one.result.tookMs }),
-          ...(one.problems !== undefined && { problems: one.problems }),
+          ...(one.status !== undefined && { problems: one.status.problems }),
           ...(one.error !== undefined && { reason: one.error.reason, error: one.error.message }),
         })),
         () =>
@@ -259,17 +280,25 @@ function addHealth(program: Command, io: CliIo): void {
               one.endpoint,
               healthy(one) ? "yes" : "no",
               one.result === undefined ? "" : `${one.result.tookMs.toFixed(1)} ms`,
-              [...(one.error === undefined ? [] : [one.error.message]), ...(one.problems ?? [])].join("; "),
+              [...(one.error === undefined ? [] : [one.error.message]), ...(one.status?.problems ?? [])].join(
+                "; ",
+              ),
             ]),
           ),
       );
+      const split = splitText(all.map(({ status }) => status));
+      if (split !== undefined) {
+        // Without --members, a script may check several stores in one call.
+        if (flags.members === true) throw new CliError(exitCodes.unavailable, split);
+        context.progress(split);
+      }
       if (!all.every(healthy)) throw new CliError(exitCodes.unavailable);
     });
 }
 
 interface Health extends EndpointResult<{ readonly tookMs: number }> {
   /** What the replica says of itself; undefined without an answer. */
-  readonly problems?: readonly string[];
+  readonly status?: ReplicaStatus;
 }
 
 /** Also asks the replica for its problems, because they often explain why the request failed. */
@@ -278,10 +307,10 @@ async function askHealth(context: CommandContext, endpoint: string, write: boole
   const probed = await resultOf(endpoint, () => probe(context, endpoint, write));
   if (probed.error?.reason === "unavailable") return probed;
   const timeoutMs = probed.error === undefined ? undefined : silentMemberMs;
-  const status = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
-  const { result, error = status.error } = probed;
-  const problems = status.result?.problems;
-  return { endpoint, ...(result && { result }), ...(error && { error }), ...(problems && { problems }) };
+  const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
+  const { result, error = asked.error } = probed;
+  const status = asked.result;
+  return { endpoint, ...(result && { result }), ...(error && { error }), ...(status && { status }) };
 }
 
 /** A replica reads all its data to compute the hash. By default it ends every request after a minute. */
@@ -307,11 +336,14 @@ function addHash(program: Command, io: CliIo): void {
         }),
       );
       const hashes = new Set(all.flatMap(({ result }) => (result === undefined ? [] : [comparable(result)])));
-      const equal = hashes.size === 1 && all.every(({ result }) => result !== undefined);
+      const split = flags.only === true ? undefined : splitText(statuses.map(({ result }) => result));
+      const equal =
+        split === undefined && hashes.size === 1 && all.every(({ result }) => result !== undefined);
       await context.print({ equal, revision, replicas: all.map(hashJson) }, () => hashTable(all));
       for (const { endpoint, error } of all) {
         if (error !== undefined) context.progress(`${endpoint}: ${error.message}`);
       }
+      if (split !== undefined) throw new CliError(exitCodes.error, split);
       if (all.some(({ error }) => error !== undefined)) {
         throw new CliError(exitCodes.unavailable, "not every member answered");
       }

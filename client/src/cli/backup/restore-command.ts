@@ -63,6 +63,7 @@ export async function restoreBackup(
       [
         `restored ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")} from revision ${revision} of ${source.of}`,
         `the new cluster ${result.clusterId} begins at revision ${result.revision}: start its first replica on ${result.dataDir}`,
+        "start the other replicas with empty data directories: each further restore makes another cluster",
       ].join("\n"),
     );
   } finally {
