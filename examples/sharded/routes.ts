@@ -12,6 +12,8 @@ const statuses: Partial<Record<Reason, number>> = {
 
 /** Parameters by which Consul and etcd's first API change what a write does. */
 const foreignParameters = /^(acquire|cas|dir|prev(Exist|Index|Value)|recurse|recursive|release|ttl)$/;
+/** Headers that make a write conditional or partial. */
+const foreignHeaders = /^(content-range|if-(match|none-match|unmodified-since))$/;
 
 interface Answer {
   readonly status: number;
@@ -55,9 +57,11 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const shownKey = showBytes(key, "key");
   const missing = json(404, { error: "Key not found", ...shownKey });
   const parameters = new URLSearchParams(query);
-  const foreign = [...parameters.keys()].find((name) => foreignParameters.test(name));
+  const foreign =
+    [...parameters.keys()].find((name) => foreignParameters.test(name)) ??
+    Object.keys(request.headers).find((name) => foreignHeaders.test(name));
   if (foreign !== undefined && (method === "PUT" || method === "DELETE")) {
-    const message = `the parameter ${foreign} is of another store: this route writes one key, without conditions`;
+    const message = `${foreign} is not supported: this route writes one whole key, without conditions`;
     throw new RstoreError("invalid-argument", message);
   }
   if (method === "PUT") {

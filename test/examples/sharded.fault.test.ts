@@ -104,6 +104,8 @@ describe("examples/sharded", () => {
       ["/key/c", { method: "PUT", body: "just text", headers: { "content-type": "application/json" } }],
       ["/key/e?cas=0", { method: "PUT", body: "2", headers: text }],
       ["/key/e?recurse", { method: "DELETE" }],
+      ["/key/e", { method: "PUT", body: "2", headers: { "if-none-match": "*" } }],
+      ["/key/e", { method: "DELETE", headers: { "if-match": '"7"' } }],
       ["/key/%"],
       ["/key/"],
       [`/key/${"x".repeat(1_025)}`],

@@ -27,12 +27,18 @@ interface Answer {
   readonly body: string;
 }
 
-type Send = (method: string, path: string, body?: string | Uint8Array, type?: string) => Promise<Answer>;
+type Send = (
+  method: string,
+  path: string,
+  body?: string | Uint8Array,
+  type?: string,
+  others?: Record<string, string>,
+) => Promise<Answer>;
 
 /** Sends paths unchanged, unlike fetch. */
-const overHttp1: Send = (method, path, body, type) =>
+const overHttp1: Send = (method, path, body, type, others) =>
   new Promise((resolve, reject) => {
-    const headers = type === undefined ? {} : { "content-type": type };
+    const headers = { ...(type !== undefined && { "content-type": type }), ...others };
     const request = httpRequest({ port: harness.port, method, path, headers }, (response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -45,9 +51,9 @@ const overHttp1: Send = (method, path, body, type) =>
     request.end(body);
   });
 
-const overHttp2: Send = async (method, path, body, type) => {
+const overHttp2: Send = async (method, path, body, type, others) => {
   const session = harness.session();
-  const headers = { ":method": method, ...(type !== undefined && { "content-type": type }) };
+  const headers = { ":method": method, ...(type !== undefined && { "content-type": type }), ...others };
   const answer = await rawCall(session, path, headers, Buffer.from(body ?? ""));
   session.destroy();
   return { status: answer.status, headers: answer.headers, body: answer.body.toString() };
@@ -205,6 +211,20 @@ describe.each([
       expect((await json("GET", `/key/a?${query}`)).status).not.toBe(400);
     },
   );
+
+  it.each([
+    ["if-none-match", "*"],
+    ["if-match", '"7"'],
+    ["if-unmodified-since", "Sat, 29 Oct 1994 19:43:31 GMT"],
+    ["content-range", "bytes 1-1/2"],
+  ])("refuse a write with the header %s, and leave the key as it is", async (name, value) => {
+    await json("PUT", "/key/a", "1");
+    const refused = { status: 400, body: { subject: name, outcome: "not-applied" } };
+    expect(await json("PUT", "/key/a", "2", undefined, { [name]: value })).toMatchObject(refused);
+    expect(await json("DELETE", "/key/a", undefined, undefined, { [name]: value })).toMatchObject(refused);
+    const read = await json("GET", "/key/a", undefined, undefined, { [name]: value });
+    expect(read.body).toMatchObject({ value: 1 });
+  });
 
   it.each([
     [new ReplicaError("no-quorum", "x", { outcome: "unknown" }), 503, "unknown"],

@@ -146,7 +146,7 @@ export class PlainRoutes {
 
   async #putKey(call: PlainCall): Promise<PlainAnswer> {
     const { key, query, options } = call;
-    refuseForeign(query);
+    refuseForeign(call);
     const forward = flagFrom(query, "forward", true);
     let value = await readBody(call, this.#options.limits);
     if (takesJson(call.request)) {
@@ -169,8 +169,9 @@ export class PlainRoutes {
     return { status: 200, body };
   }
 
-  async #deleteKey({ key, query, options }: PlainCall): Promise<PlainAnswer> {
-    refuseForeign(query);
+  async #deleteKey(call: PlainCall): Promise<PlainAnswer> {
+    const { key, query, options } = call;
+    refuseForeign(call);
     const forward = flagFrom(query, "forward", true);
     const request = create(DeleteRequestSchema, { key });
     const { header, deleted } = await this.#options.calls.delete(request, options, forward);
@@ -231,8 +232,15 @@ const foreign = [
   "ttl",
 ];
 
+/** Headers that make a write conditional or partial (RFC 9110 §13.1, §14.5). */
+const foreignHeaders = ["content-range", "if-match", "if-none-match", "if-unmodified-since"];
+
 /** Without this, a write with a condition of another store would be unconditional. Any other parameter is ignored. */
-function refuseForeign(query: URLSearchParams): void {
+function refuseForeign({ query, request }: PlainCall): void {
+  const header = foreignHeaders.find((known) => request.headers[known] !== undefined);
+  if (header !== undefined) {
+    throw invalidField(header, "is not supported: this route writes a whole key, without conditions");
+  }
   const name = foreign.find((known) => query.has(known));
   if (name === undefined) return;
   throw invalidField(
