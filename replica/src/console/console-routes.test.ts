@@ -72,7 +72,9 @@ it("serves only GET and HEAD, and only paths below /console", async () => {
     expect({ path, status: (await fetch(base + path)).status }).toEqual({ path, status: 404 });
   }
   for (const path of ["/", "/consoles", "/metrics"]) expect((await fetch(base + path)).status).toBe(418);
-  expect((await fetch(`${base}/console/`, { redirect: "manual" })).headers.get("location")).toBe("/console");
+  const location = (await fetch(`${base}/console/`, { redirect: "manual" })).headers.get("location")!;
+  // A proxy may serve the console under a path of its own.
+  expect(new URL(location, "http://proxy.example/store/console/").pathname).toBe("/store/console");
 });
 
 it("reads the state once for simultaneous requests, whatever their cursors", async () => {

@@ -65,7 +65,8 @@ export class ConsoleRoutes {
   #answerAsset(path: string, request: IncomingMessage, response: ServerResponse): void {
     this.#assets ??= new Map(loadAssets().map((asset) => [`${basePath}${asset.path}`, asset]));
     if (path === `${basePath}/`) {
-      response.setHeader("location", basePath);
+      // The location is relative, because a proxy may serve the console under another path.
+      response.setHeader("location", `..${basePath}`);
       send(response, 308, "text/plain; charset=utf-8", Buffer.from(`${basePath}\n`));
       return;
     }
