@@ -83,6 +83,11 @@ describe("the command line with real replicas", () => {
     await rstore(["put", "leased/b", "2", "--keep-lease"]);
     expect(await rstore(["lease", "show", lease, "--keys"])).toMatch(/left\nleased\/a\nleased\/b\n$/);
     await rstore(["put", "leased/b", "--keep-value"]);
+    const missing = start(["put", "leased/c", "--keep-value"]);
+    expect([await missing.code, missing.stderr]).toEqual([
+      3,
+      "rstore: the key does not exist, so it has no value or lease to keep\n",
+    ]);
     expect(await rstore(["lease", "list"])).toContain(lease);
     expect(await rstore(["lease", "revoke", lease])).toContain("deleted 1 key");
     expect(await rstore(["range", "--prefix", "leased/"])).toMatch(/leased\/b.*2\n$/);

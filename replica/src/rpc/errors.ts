@@ -147,7 +147,7 @@ export function replicaErrorFromRefusal(refusal: WriteRefusal): ReplicaError {
       return new ReplicaError("limit-exceeded", message, { outcome, detail });
     }
     case "key-not-found": {
-      const message = "keep_value and keep_lease require an existing key";
+      const message = "the key does not exist, so it has no value or lease to keep";
       return new ReplicaError("key-not-found", message, { outcome });
     }
     case "lease-not-found":
