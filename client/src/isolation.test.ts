@@ -180,10 +180,25 @@ test.each([
   ["endpoints", { endpoints: ["ftp://a"] }],
   ["batchMaxOperations", { batchMaxOperations: 0 }],
   ["timeoutMs", { timeoutMs: "5s" }],
+  ["auth", { auth: "alice:secret" }],
+  ["auth", { auth: null }],
+  ["auth.user", { auth: { username: "alice", password: "secret" } }],
+  ["auth.password", { auth: { user: "alice", password: undefined } }],
+  ["auth.password", { auth: { user: "alice", password: 1234, token: undefined } }],
+  ["auth.token", { auth: { token: undefined } }],
 ])("a client whose %s can't be used is not made", (field, options) => {
   const make = () => new Client({ endpoints: ["http://127.0.0.1:1"], ...options } as never);
   const facts = expect.objectContaining({ subject: field });
   expect(make).toThrow(expect.objectContaining({ reason: "invalid-argument", facts }));
+});
+
+test("a function that returns no token fails the call before anything is sent", async () => {
+  const client = clientOf([await replica()], { auth: { token: () => undefined as never } });
+  await expect(client.put("a", "1")).rejects.toMatchObject({
+    reason: "unauthenticated",
+    outcome: "not-applied",
+    message: expect.stringContaining("auth.token must return a string"),
+  });
 });
 
 test("a limit of a client may be infinite", async () => {

@@ -1,5 +1,6 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
+import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
 import { nextRequestId } from "./request-id.ts";
 import type {
@@ -19,8 +20,31 @@ const loginTimeoutMs = 5_000;
 
 /** Connections whose requests identify the user. */
 export function connectAs(auth: Auth, connect: Connect): Connect {
-  const logins = new Logins(auth);
+  const logins = new Logins(checkedAuth(auth));
   return (url, ...options) => new IdentifiedConnection(connect(url, ...options), logins);
+}
+
+/** A password from a missing environment variable is undefined. The errors never contain a secret. */
+function checkedAuth(auth: unknown): Auth {
+  if (typeof auth !== "object" || auth === null) {
+    throw invalidField(
+      "auth",
+      `must be an object with user and password, or with token, not ${nameOf(auth)}`,
+    );
+  }
+  const { user, password, token } = auth as Record<string, unknown>;
+  if (token !== undefined || ("token" in auth && user === undefined)) {
+    return { token: secretField(token, "auth.token") };
+  }
+  if (typeof user !== "string") throw invalidField("auth.user", `must be a string, not ${nameOf(user)}`);
+  return { user, password: secretField(password, "auth.password") };
+}
+
+type Secret = string | (() => string | Promise<string>);
+
+function secretField(value: unknown, field: string): Secret {
+  if (typeof value === "string" || typeof value === "function") return value as Secret;
+  throw invalidField(field, `must be a string or a function that returns one, not ${typeof value}`);
 }
 
 interface Login {
@@ -73,14 +97,14 @@ class Logins {
   async #logIn(channel: () => Promise<Channel>): Promise<Login> {
     const auth = this.#auth;
     if ("token" in auth) {
-      const token = await given(auth.token);
+      const token = await given(auth.token, "auth.token");
       return { authorization: `Bearer ${token.trim()}`, renewAtMs: performance.now() + tokenMaxAgeMs };
     }
     const { AccessService, LoginRequestSchema, LoginResponseSchema } = await import(
       "@rstore/proto/rstore/v1/access"
     );
     const { user } = auth;
-    const password = await given(auth.password);
+    const password = await given(auth.password, "auth.password");
     const body = encode(LoginRequestSchema, create(LoginRequestSchema, { user, password }));
     const path = `/${AccessService.typeName}/${AccessService.method.login.name}`;
     const options = {
@@ -103,9 +127,11 @@ class Logins {
 }
 
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
-async function given(secret: string | (() => string | Promise<string>)): Promise<string> {
+async function given(secret: Secret, field: string): Promise<string> {
   try {
-    return typeof secret === "string" ? secret : await secret();
+    const text: unknown = typeof secret === "string" ? secret : await secret();
+    if (typeof text === "string") return text;
+    throw new TypeError(`${field} must return a string, not ${typeof text}`);
   } catch (cause) {
     const message = cause instanceof Error ? cause.message : String(cause);
     throw new AttemptError("unauthenticated", message, { applied: "no", cause });
