@@ -23,6 +23,14 @@ type Result = OperationResult["result"];
 type ResultOf<Case extends Result["case"]> =
   Extract<Result, { case: Case }> extends { value: infer Value } ? Value : never;
 
+export interface BackgroundOptions {
+  /**
+   * The client makes this call by itself, and it is not traced. A timer inherits the active span of the call that
+   * started it, so the trace of that call would never end.
+   */
+  readonly isBackground?: boolean;
+}
+
 /** Sends the calls of a client to the cluster. */
 export class Calls {
   readonly endpoints: Endpoints;
@@ -68,11 +76,11 @@ export class Calls {
     lane: LaneName,
     kind: Case,
     operation: Operation,
-    options: CallOptions,
+    options: CallOptions & BackgroundOptions,
   ): Promise<{ readonly value: ResultOf<Case>; readonly header: AnswerHeader }> {
     const timeoutMs = checkedTimeoutMs(options, this.limits.timeoutMs);
     const { signal, requestId } = options;
-    const span = this.#tracing?.call(kind);
+    const span = this.#tracingOf(options)?.call(kind);
     const pending = new PendingOperation(operation, { timeoutMs, requestId, span });
     const { result, header } = await this.#add(this.#lanes[lane], pending, signal);
     if (result.case === kind) return { value: result.value as ResultOf<Case>, header };
@@ -84,10 +92,10 @@ export class Calls {
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions,
+    options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions & BackgroundOptions,
   ): Promise<MessageShape<O>> {
     const timeoutMs = options.timeoutMs ?? this.limits.timeoutMs;
-    const unary = { ...options, timeoutMs, tracing: this.#tracing };
+    const unary = { ...options, timeoutMs, tracing: this.#tracingOf(options) };
     const response = await callUnary(this.endpoints, method, request, unary);
     this.heard();
     return response;
@@ -101,6 +109,10 @@ export class Calls {
   close(): void {
     this.#closing.abort(new RstoreError("closed", "the client is closed"));
     this.endpoints.close(this.#sessions?.closing());
+  }
+
+  #tracingOf({ isBackground }: BackgroundOptions): ClientTracing | undefined {
+    return isBackground === true ? undefined : this.#tracing;
   }
 
   #add(lane: Lane, pending: PendingOperation, signal: AbortSignal | undefined): PendingOperation["answer"] {

@@ -237,7 +237,7 @@ export class Lane {
     const { tracing } = this.#options;
     if (tracing === undefined) return undefined;
     const calls = batch.map(({ span }) => span).filter((span) => span !== undefined);
-    return tracing.request(batchPath, endpoint.url, calls);
+    return calls.length === 0 ? undefined : tracing.request(batchPath, endpoint.url, calls);
   }
 
   /** Returns an error if the replica can serve no operation at all, for example because it was removed from the cluster. */

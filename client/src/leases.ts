@@ -170,7 +170,7 @@ export class Leases {
     let answers: readonly bigint[] = [];
     try {
       const request = { leases: leases.map(({ id }) => id) };
-      const options = this.#options({ timeoutMs });
+      const options = { ...this.#options({ timeoutMs }), isBackground: true };
       answers = (await this.#calls.unary(LeaseService.method.keepAlive, request, options)).ttlMs;
     } catch {
       // The renewal is retried until the lease must have ended.

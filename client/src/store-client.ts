@@ -3,7 +3,7 @@ import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { revisionField } from "./call-fields.ts";
-import { Calls } from "./calls.ts";
+import { type BackgroundOptions, Calls } from "./calls.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { connectToCluster } from "./cluster-check.ts";
 import { KeyScope } from "./key-scope.ts";
@@ -37,7 +37,7 @@ export class StoreClient extends Keyspace {
   /** @internal */
   constructor(options: ClientOptions, connect: Connect) {
     const calls = new Calls(options, connectFor(options, connect), () =>
-      this.listMembers({ consistency: "serializable" }),
+      this.#listMembers({ consistency: "serializable", isBackground: true }, false),
     );
     super(calls, new KeyScope(new Uint8Array(0)));
     this.#calls = calls;
@@ -105,7 +105,7 @@ export class StoreClient extends Keyspace {
   }
 
   /** `asked` is true if a follower has already answered and named the leader. */
-  async #listMembers(options: ListOptions, asked: boolean): Promise<MemberList> {
+  async #listMembers(options: ListOptions & BackgroundOptions, asked: boolean): Promise<MemberList> {
     const { endpoint } = options;
     const at = endpoint === undefined ? { pick: this.#calls.pickRead(options) } : this.#at(endpoint);
     const response = await this.#calls.unary(

@@ -1,8 +1,10 @@
+import { once } from "node:events";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-proto";
-import { BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
-import { Client } from "@rstore/client";
+import { BatchSpanProcessor, type Sampler, SamplingDecision, TracerProvider } from "@opentelemetry/sdk-trace";
+import { Client, withLock } from "@rstore/client";
 import { openTelemetryTracing } from "@rstore/client/tracing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { newestVersion } from "../client/newest-version.ts";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -136,6 +138,56 @@ describe("traces", { timeout: 90_000 }, () => {
     const sent = collector.spans.findLast(({ name, kind }) => name === request && kind === 3)!;
     expect(sent.parentSpanId).toBe(first);
     expect(sent.links).toEqual(others);
+  });
+
+  it("of calls in a shared request: the request is a child of a call that is sampled", () => {
+    const decisions = [SamplingDecision.NOT_RECORD, SamplingDecision.RECORD_AND_SAMPLED];
+    const traceIds: string[] = [];
+    const sampler: Sampler = {
+      shouldSample: (_context, traceId) => {
+        traceIds.push(traceId);
+        return { decision: decisions.shift() ?? SamplingDecision.NOT_RECORD };
+      },
+    };
+    const tracing = openTelemetryTracing(new TracerProvider({ sampler }));
+    const sent = tracing.request(`/${request}`, "http://a.example:4001", [
+      tracing.call("put"),
+      tracing.call("put"),
+    ]);
+    expect(sent.traceParent).toContain(traceIds[1]);
+  });
+
+  it("leave out what the client does by itself, which would prolong the trace of an earlier call without end", async () => {
+    const cluster = await clusterForTest(1);
+    await newestVersion(cluster);
+    const names: string[] = [];
+    const span = { traceParent: undefined, end: () => {} };
+    const call = (name: string) => {
+      names.push(name);
+      return span;
+    };
+    const client = new Client({
+      endpoints: [cluster.replica(0).clientUrl],
+      tracing: { call, request: () => span },
+    });
+    const other = cluster.client();
+    await withLock(
+      client,
+      "held",
+      async ({ signal }) => {
+        // The lease has been renewed when its remaining time grows.
+        let leastMs = Number.POSITIVE_INFINITY;
+        const lease = await client.lease({ ttlMs: 3_000 });
+        await eventually("a renewal", () => {
+          leastMs = Math.min(leastMs, lease.remainingMs);
+          return lease.remainingMs > leastMs ? true : undefined;
+        });
+        await Promise.all([once(signal, "abort"), other.delete("held/", { prefix: true })]);
+      },
+      { ttlMs: 6_000 },
+    );
+    client.close();
+    expect(names).toEqual(["grant", "put", "range", "grant", "revoke"]);
   });
 
   it("are not created, sent or loaded if tracing is disabled", async () => {

@@ -1,6 +1,8 @@
+import type { BackgroundOptions } from "../calls.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { Lease } from "../leases.ts";
+import type { ReadOptions } from "../types.ts";
 
 const checksPerTtl = 3;
 const intervalMaxMs = 5_000;
@@ -24,7 +26,12 @@ export async function whileHeld<T>(
 ): Promise<T> {
   const intervalMs = Math.min(lease.ttlMs / checksPerTtl, intervalMaxMs);
   const check = async (): Promise<void> => {
-    const { keyValue } = await store.get(key, { timeoutMs: intervalMs, signal: lease.signal });
+    const options: ReadOptions & BackgroundOptions = {
+      timeoutMs: intervalMs,
+      signal: lease.signal,
+      isBackground: true,
+    };
+    const { keyValue } = await store.get(key, options);
     if (keyValue?.createRevision === token && keyValue.lease === lease.id) return;
     const message = `the key ${key} was deleted or replaced: its lease has ended, or another client changed it`;
     lease.lose(new RstoreError("lease-not-found", message));

@@ -34,7 +34,10 @@ class OpenTelemetryTracing implements ClientTracing {
   }
 
   request(path: string, url: string, calls: readonly CallSpan[]): RequestSpan {
-    const [first, ...others] = calls.filter((call) => call instanceof SpanOfCall);
+    const all = calls.filter((call) => call instanceof SpanOfCall);
+    // The child of a call that is not sampled would be missing from the traces of all calls.
+    const first = all.find(({ span }) => span.isRecording()) ?? all[0];
+    const others = all.filter((call) => call !== first);
     const { hostname, port } = new URL(url);
     const options = {
       kind: SpanKind.CLIENT,
