@@ -64,6 +64,17 @@ describe("recipes with a real replica", () => {
     expect(taken).toEqual([...eleven, "1", "2", "1", "2", "last"]);
   });
 
+  it("a queue keeps the order of pushes beside jobs that were put under other names", async () => {
+    const client = cluster().client();
+    const queue = new Queue(client, "foreign");
+    const names = Array.from({ length: 12 }, (_, at) => `0a${at}`);
+    await Promise.all(names.map((name) => client.put(`foreign/job/${name}`, "other")));
+    const jobs = [..."abcdefghij"];
+    for (const job of jobs) await queue.push(job);
+    const { keyValues } = await client.range({ prefix: "foreign/job/", limit: jobs.length });
+    expect(keyValues.map(({ value }) => textFrom(value))).toEqual(jobs);
+  });
+
   it("recipes refuse an option that they don't have", async () => {
     const client = cluster().client();
     const queue = new Queue(client, "options");

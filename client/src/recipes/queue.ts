@@ -13,6 +13,7 @@ import { whileHeld } from "./while-held.ts";
 
 /** The digits of the number of a push. With a fixed width, keys are sorted by number. */
 const digits = 16;
+const pushedKey = new RegExp(`^job/(\\d{${digits}})(-|$)`);
 /** The delay after a failure. */
 const takeAgainMs = 200;
 /** All jobs of a call are put in one transaction, which has a limit. */
@@ -24,7 +25,10 @@ export interface Job {
    * Greater than the tokens of earlier attempts at this job. Other systems can use it to refuse an outdated attempt.
    */
   readonly token: bigint;
-  /** Aborted when another worker may get the job. */
+  /**
+   * Aborted when another worker may get the job, or by the signal in the options. A task that stops early must throw,
+   * for example by `signal.throwIfAborted()`: if it returns, the job counts as done.
+   */
   readonly signal: AbortSignal;
 }
 
@@ -97,15 +101,15 @@ export class Queue {
 
   /** The number of the newest push that still has a job; 0 if there is none. */
   async #lastNumber(): Promise<number> {
-    // The leading zero leaves out jobs that somebody has put under names of their own.
-    const { keyValues } = await this.#store.range({
-      prefix: "job/0",
-      reverse: true,
-      limit: 1,
-      keysOnly: true,
-    });
-    const [last] = keyValues;
-    return last === undefined ? 0 : Number.parseInt(textFrom(last.key).slice("job/".length), 10);
+    // Somebody may have put jobs under names of their own. The leading zero leaves out most of them.
+    const pages = this.#store.rangePages({ prefix: "job/0", reverse: true, pageSize: 10, keysOnly: true });
+    for await (const { keyValues } of pages) {
+      for (const { key } of keyValues) {
+        const number = pushedKey.exec(textFrom(key))?.[1];
+        if (number !== undefined) return Number(number);
+      }
+    }
+    return 0;
   }
 
   async #takeOne<T>(task: (job: Job) => Promise<T> | T, { ttlMs, signal }: TurnOptions): Promise<T> {
