@@ -4,7 +4,7 @@ import type { Command } from "commander";
  * Refuses words that the parser would silently take for options of rstore, although they are data:
  *
  * - Options after a command to run. `rstore lock a mysqldump -h db` would print the help and end with code 0.
- * - A word such as `-Vx9`, which would print the version and end with code 0.
+ * - A word such as `-Vx9`, or `-V` after a key, which would print the version and end with code 0.
  */
 export function checkDashes(program: Command, argv: readonly string[]): void {
   const words = argv.includes("--") ? argv.slice(0, argv.indexOf("--")) : argv;
@@ -24,6 +24,8 @@ export function checkDashes(program: Command, argv: readonly string[]): void {
       command.error(
         `error: '${word}' may be an option of ${toRun}: put -- before ${toRun}, and the options of rstore before the --`,
       );
+    } else if (operands.length > 0 && (word === "-V" || word === "--version")) {
+      command.error(`error: unknown option '${word}'`);
     }
   }
 }

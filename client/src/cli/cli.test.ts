@@ -135,6 +135,15 @@ describe("keys", () => {
     },
   );
 
+  test.each(["-V", "--version"])("a value %s does not end a put with code 0", async (word) => {
+    expect(await rstore(at("put", "flags", word))).toMatchObject({
+      code: 2,
+      stdout: "",
+      stderr: expect.stringContaining("needs -- before the key"),
+    });
+    expect((await rstore(at("put", word))).code).toBe(0);
+  });
+
   test("messages name commands with npx only if npx started the command line", async () => {
     const argv = ["--endpoints", "http://127.0.0.1:1", "--timeout", "100ms", "get", "a"];
     expect((await rstore(argv)).stderr).toContain("`rstore local up`");

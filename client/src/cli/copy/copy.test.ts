@@ -204,6 +204,15 @@ describe("an import", () => {
     expect(await keysOf(to)).toEqual({ a: "1", b: "2" });
   });
 
+  test("does not take a file for incomplete because --from-line is after its end", async () => {
+    const stdin = (await rstore(to, ["export"])).stdout;
+    expect(await rstore(to, ["import", "--from-line", "3"], { stdin })).toMatchObject({ code: 0 });
+    expect(await rstore(to, ["import", "--from-line", "30"], { stdin })).toMatchObject({
+      code: 2,
+      stderr: "rstore: --from-line is 30, but standard input ends with line 2\n",
+    });
+  });
+
   test("prints the line that the store refused", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "k7"

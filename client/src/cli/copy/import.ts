@@ -9,7 +9,7 @@ import type { CommandContext } from "../context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
-import { headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
+import { endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
 
@@ -92,13 +92,13 @@ async function readInto(
   { context, options, counts }: { context: CommandContext; options: ImportOptions; counts: Counts },
 ): Promise<boolean> {
   const bar = new ProgressBar(context.io, options.dryRun ? "checking" : "importing");
-  let isEmpty = true;
+  let lastLine = 0;
   let isWhole = true;
   try {
     for await (const { number, text } of textLines(stream, name)) {
       if (text.trim() === "") continue;
-      isEmpty = false;
-      if (number < options.fromLine && !text.startsWith(headBegins)) continue;
+      lastLine = number;
+      if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
       const line = parseExportLine(text);
       if (typeof line === "string") throw lineError(name, number, line);
       if (line.type !== "keys") isWhole = line.type === "end";
@@ -109,7 +109,14 @@ async function readInto(
     bar.clear();
   }
   // The export of an empty store has two lines, so an empty file is an error.
-  if (isEmpty) throw new CliError(exitCodes.error, `${name} is empty: the export that wrote it has failed`);
+  if (lastLine === 0)
+    throw new CliError(exitCodes.error, `${name} is empty: the export that wrote it has failed`);
+  if (options.fromLine > lastLine + 1) {
+    throw new CliError(
+      exitCodes.usage,
+      `--from-line is ${options.fromLine}, but ${name} ends with line ${lastLine}`,
+    );
+  }
   return isWhole;
 }
 

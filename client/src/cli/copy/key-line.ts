@@ -11,6 +11,7 @@ export interface ExportHead {
 }
 
 export const headBegins = '{"export":';
+export const endBegins = '{"end":';
 
 export function headLine({ revision, clusterId, prefix }: ExportHead): string {
   const { key, keyEncoding } = jsonFromKey(prefix, "utf8");
