@@ -8,11 +8,12 @@ interface Given {
   /** Fields of the spec that somebody has set. */
   readonly managed?: object;
   readonly status?: ReplicatedStore["status"];
-  readonly clientTls?: string;
+  /** Variables of the only pod. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** Of a store in generation 4 whose spec has only defaults. */
-function lostFields({ managed = {}, status = {}, clientTls = "off" }: Given): LostFields | undefined {
+function lostFields({ managed = {}, status = {}, variables = {} }: Given): LostFields | undefined {
   const managedFields = [{ fieldsV1: { "f:spec": managed, "f:status": { "f:ignoredRestart": {} } } }];
   const resource: ReplicatedStore = {
     apiVersion: "rstore.dev/v1alpha1",
@@ -21,15 +22,16 @@ function lostFields({ managed = {}, status = {}, clientTls = "off" }: Given): Lo
     spec: { tls: { clients: "Disabled", metrics: "Disabled" } },
     status,
   };
-  const env = [{ name: "RSTORE_CLIENT_TLS", value: clientTls }];
+  const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
   const pods = new Map<number, V1Pod>([[0, { spec: { containers: [{ name: "replica", env }] } }]]);
   return findLostFields(storeFrom(resource), { resource, statefulSet: undefined, pods });
 }
 
 const backup = { "f:backup": {} };
+const withTls = { RSTORE_CLIENT_TLS: "required" };
 
 it("finds removed fields, and TLS that the pods have and the spec has lost", () => {
-  expect(lostFields({ managed: backup, clientTls: "required" })).toEqual({
+  expect(lostFields({ managed: backup, variables: withTls })).toEqual({
     generation: 4,
     names: ["spec.backup", "spec.tls.clients"],
   });
@@ -37,11 +39,17 @@ it("finds removed fields, and TLS that the pods have and the spec has lost", () 
 
 it("finds none if a person switches TLS off, or an admission webhook removes a field", () => {
   const status = { ignoredRestart: "" };
-  expect(lostFields({ managed: backup, clientTls: "required", status })).toBeUndefined();
+  expect(lostFields({ managed: backup, variables: withTls, status })).toBeUndefined();
 });
 
 it("finds none if the loss changes nothing, as after the way back to 0.1.0 and a new upgrade", () => {
-  expect(lostFields({ managed: { "f:tls": { "f:members": {}, "f:clients": {} } } })).toBeUndefined();
+  const managed = { "f:tls": { "f:members": {}, "f:clients": {} }, "f:clusterVersionMax": {} };
+  expect(lostFields({ managed })).toBeUndefined();
+});
+
+it("finds clusterVersionMax while pods hold the cluster version by it", () => {
+  const given = { managed: { "f:clusterVersionMax": {} }, variables: { RSTORE_CLUSTER_VERSION_MAX: "1" } };
+  expect(lostFields(given)?.names).toEqual(["spec.clusterVersionMax"]);
 });
 
 it("a recorded loss lasts until the next edit of the spec, also if the fields stay absent", () => {

@@ -26,10 +26,14 @@ export function findLostFields(
   const reset = (["clients", "metrics"] as const)
     .filter((port) => spec.tls[port] === "Disabled" && running.some((pod) => tlsModeOf(pod, port) !== "off"))
     .map((port) => `spec.tls.${port}`);
+  const holdsVersion = running
+    .flatMap((pod) => pod.spec?.containers ?? [])
+    .some(({ env = [] }) => env.some(({ name }) => name === "RSTORE_CLUSTER_VERSION_MAX"));
+  // The way back to 0.1.0 always loses these. Without `tls.members` the members keep their mode.
+  const harmless = ["spec.tls.members", ...(holdsVersion ? [] : ["spec.clusterVersionMax"])];
   const missing = missingFields(resource, "spec")
     .map((path) => ["spec", ...path].join("."))
-    // Without this field the members keep their mode.
-    .filter((name) => name !== "spec.tls.members");
+    .filter((name) => !harmless.includes(name));
   const names = [...missing, ...reset];
   return names.length === 0 ? undefined : { generation, names };
 }
