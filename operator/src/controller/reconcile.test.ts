@@ -286,3 +286,12 @@ it("a store that has lost spec.backup to an older definition is paused until its
   expect(read("StatefulSet")).toBeDefined();
   expect(status()?.lostFields).toBeUndefined();
 });
+
+it("does not patch a store without its finalizer, which may be gone at any moment of a foreground deletion", async () => {
+  const metadata = { ...resource.metadata, deletionTimestamp: observed, finalizers: ["foregroundDeletion"] };
+  const { client, turn } = await createWorld({ metadata });
+  client.before = (call) => {
+    if (call === "patch") throw new KubeError("not-found", "it is gone");
+  };
+  await expect(turn()).resolves.toBeTypeOf("number");
+});

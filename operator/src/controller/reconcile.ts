@@ -280,9 +280,7 @@ export class Reconciler {
       memberIn: (slot) => memberIn(store, slot),
       assertMayAct,
       event: (event) => events.record(objectOf(resource), { ...event, action: event.reason }),
-      removeFinalizer: async () => {
-        await client.mergePatch(refOf(store.namespace, store.name), withoutFinalizer(resource));
-      },
+      removeFinalizer: () => this.#removeFinalizer(store, resource),
     };
   }
 
@@ -415,6 +413,12 @@ export class Reconciler {
     const patch = isWanted ? withFinalizer(resource) : withoutFinalizer(resource);
     await client.mergePatch(refOf(store.namespace, store.name), patch);
     return undefined;
+  }
+
+  /** A store that waits for another finalizer may be gone at any moment, and is not patched. */
+  async #removeFinalizer({ namespace, name }: Store, resource: ReplicatedStore): Promise<void> {
+    if (!hasFinalizer(resource)) return;
+    await this.#parts.client.mergePatch(refOf(namespace, name), withoutFinalizer(resource));
   }
 
   /** For a store in the operator's own namespace, which may be deleted together with the operator. */
