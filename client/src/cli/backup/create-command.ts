@@ -21,6 +21,9 @@ import { FolderTarget } from "./targets/folder-target.ts";
 import { openTarget } from "./targets/open-target.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
+/** A list of a month of increments takes some hundred requests to S3. */
+const CHECK_EVERY_MS = 600_000;
+
 export interface CreateFlags {
   readonly incremental?: boolean;
   readonly serializable?: boolean;
@@ -88,7 +91,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
 }
 
 function followOptions({ every, fullEvery, keep }: CreateFlags) {
-  return { everyMs: every, fullEveryMs: fullEvery, keepMs: keep };
+  return { everyMs: every, fullEveryMs: fullEvery, checkEveryMs: CHECK_EVERY_MS, keepMs: keep };
 }
 
 /** Runs until a signal arrives. */

@@ -20,7 +20,7 @@ export class FollowState {
   /** Increments go on without full copies, but then nothing before them can be deleted. */
   #copyProblem: string | undefined;
 
-  /** Call this with all backups after each full copy. */
+  /** Call this with all backups whenever they are listed. */
   listed(entries: readonly BackupEntry[]): void {
     const oldestMs = new Map<string, number>();
     for (const { clusterId, afterRevision, timeMs } of entries) {

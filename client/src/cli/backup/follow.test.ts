@@ -86,7 +86,7 @@ async function follow(
   source: Source,
   fullEveryMs: number,
   fullMs = Number.NEGATIVE_INFINITY,
-  { target = new MemoryTarget(), keepMs = undefined as number | undefined } = {},
+  { target = new MemoryTarget(), keepMs = undefined as number | undefined, checkEveryMs = 3_600_000 } = {},
 ) {
   const client = clientOf([await replica({ readBackup: (request) => source.readBackup(request) })]);
   const ending = new AbortController();
@@ -94,6 +94,7 @@ async function follow(
   const state = new FollowState();
   const follower = new Follower(client, target, {
     everyMs: 1,
+    checkEveryMs,
     fullEveryMs,
     keepMs,
     key: undefined,
@@ -148,6 +149,34 @@ it("a full copy follows when the last backup is gone, because increments would l
   target.lostRevision = 10;
   await eventually(() => expect(target.names.slice(2)).toContain("0-10"));
   expect(said.join()).toContain("the backup of revision 10 is gone from memory: making a full copy");
+});
+
+it.each([
+  ["the full copy", "0-10"],
+  ["an increment before the last one", "10-11"],
+])("a full copy follows when %s is deleted, and the backups count as late until then", async (_, name) => {
+  const source = new Source();
+  const { target, said, state } = await follow(source, 3_600_000, undefined, { checkEveryMs: 1 });
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  for (const revision of [11, 12]) {
+    source.revision = revision;
+    await eventually(() => expect(state.report.revision).toBe(revision));
+  }
+  expect(said).toEqual([]);
+  target.room = 0;
+  await target.delete(name);
+  await eventually(() => expect(state.report.problem).toBe("the disk is full"));
+  expect(said[0]).toBe(
+    "a backup that the restore of revision 12 needs is gone from memory: making a full copy",
+  );
+  const { copiesBegun } = source;
+  source.revision = 13;
+  await eventually(() => expect(source.copiesBegun).toBeGreaterThan(copiesBegun + 2));
+  expect(state.report.revision).toBe(12);
+  target.room = Number.POSITIVE_INFINITY;
+  await eventually(() => expect(target.names).toContain("0-13"));
+  source.revision = 14;
+  await eventually(() => expect(target.names).toContain("13-14"));
 });
 
 it("an answer that is cut off counts as a failure, not as a store without changes", async () => {

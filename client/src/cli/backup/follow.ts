@@ -8,12 +8,15 @@ import { BackupError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
 import { keptSince, outdated } from "./outdated.ts";
+import { backupsOf, newestReached } from "./plan-restore.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
 export interface FollowOptions extends Omit<CreateOptions, "after"> {
   readonly everyMs: number;
   readonly fullEveryMs: number;
+  /** How often the target is listed, to notice that somebody has deleted backups. */
+  readonly checkEveryMs: number;
   /** Undefined: nothing is deleted. */
   readonly keepMs: number | undefined;
   readonly created: (entry: BackupEntry) => Promise<void>;
@@ -40,6 +43,8 @@ export class Follower {
   #copyDueMs = 0;
   /** Set while a full copy is written. */
   #copying: Promise<void> | undefined;
+  /** Set from when a backup before the last one is missing until the next full copy. */
+  #hasGap = false;
   /** The state without keys and leases in the last backup. */
   #digest = "";
   #reported = { kind: "", atMs: Number.NEGATIVE_INFINITY };
@@ -56,17 +61,44 @@ export class Follower {
     this.#last = last;
     // The time of a copy may be in the future if a clock was wrong.
     this.#copyDueMs = performance.now() + fullEveryMs - Math.max(0, Date.now() - fullMs);
+    const checking = this.#keepChecking();
     while (!signal.aborted) {
       const dueMs = performance.now() + everyMs;
       await this.#step().catch((error: unknown) => this.#report(error));
       const leftMs = Math.max(0, dueMs - performance.now());
       await wait(leftMs, undefined, { signal }).catch(() => {});
     }
-    await this.#copying?.catch(() => {});
+    await Promise.all([checking, this.#copying?.catch(() => {})]);
+  }
+
+  /** Runs beside the increments, because a long list would delay them. */
+  async #keepChecking(): Promise<void> {
+    const { signal, checkEveryMs, say } = this.#options;
+    for (;;) {
+      await wait(checkEveryMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      await this.#check().catch((error: unknown) =>
+        say(`the backups were not checked: ${messageFrom(error)}`),
+      );
+    }
+  }
+
+  /** Increments are useless without the backups before them, which a lifecycle rule of a bucket may delete. */
+  async #check(): Promise<void> {
+    const [last, { name }] = [this.#last, this.#target];
+    if (last === undefined || this.#hasGap || this.#copying !== undefined) return;
+    const entries = await this.#target.list();
+    this.#options.state.listed(entries);
+    const [reached] = newestReached(backupsOf(entries, last.clusterId), name);
+    if (reached !== undefined && reached.revision >= last.revision) return;
+    this.#hasGap = true;
+    this.#options.say(
+      `a backup that the restore of revision ${last.revision} needs is gone from ${name}: making a full copy`,
+    );
   }
 
   async #step(): Promise<void> {
-    if (this.#last === undefined) return this.#copy();
+    if (this.#last === undefined || this.#hasGap) return this.#copy();
     if (performance.now() >= this.#copyDueMs && this.#copying === undefined) {
       this.#copy().catch((error: unknown) => this.#report(error, "full copy"));
     }
@@ -98,6 +130,7 @@ export class Follower {
       throw error;
     });
     state.copied();
+    this.#hasGap = false;
     this.#copyDueMs = dueMs;
     // Increments that were written meanwhile may lead further.
     const last = this.#last;
