@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
 import { Cluster } from "../cluster/cluster.ts";
+import { eventually } from "../cluster/eventually.ts";
 import { EtcdApi } from "../import/etcd-server.ts";
 import { ImportRun } from "../import/import-run.ts";
 
@@ -26,4 +27,15 @@ test.each([
 test("an import copies keys of a store to a separate prefix of the same store", async () => {
   const run = new ImportRun(url, [url], "--prefix", "a/", "--dest-prefix", "b/");
   expect(await run.end()).toMatchObject({ code: 0, result: { written: 1 } });
+});
+
+test("an import within one store does not keep the leases of ended programs alive", async () => {
+  const api = new EtcdApi(url);
+  const run = new ImportRun(url, [url], "--prefix", "locks/", "--dest-prefix", "moved/", "--follow");
+  await run.tells("following etcd");
+  const { ID } = await api.lease.leaseGrant({ TTL: 5n });
+  await api.put("locks/a", "1", ID);
+  await eventually("the lease expires", async () => (await api.lease.leaseTimeToLive({ ID })).TTL < 0n);
+  run.signal("SIGINT");
+  expect(await run.end()).toMatchObject({ code: 0, result: { keys: 0 } });
 });

@@ -125,6 +125,18 @@ describe(`an import from a running ${sourceName}`, () => {
     expect((await run().end()).result).toMatchObject({ written: 0, deleted: 0 });
   });
 
+  it("that is repeated renews the leases of keys that it need not write", async () => {
+    const { ID } = await from.lease.leaseGrant({ TTL: 3_600n });
+    await from.put("registered/a", "1", ID);
+    await run("--prefix", "registered/").end();
+    const remaining = async () => (await to.lease.leaseTimeToLive({ ID })).TTL;
+    await eventually("the copy of the lease has aged", async () => (await remaining()) < 3_597n);
+    const following = run("--prefix", "registered/", "--follow");
+    await eventually("the copy is renewed", async () => (await remaining()) >= 3_597n);
+    following.signal("SIGINT");
+    expect(await following.end()).toMatchObject({ code: 0, result: { written: 0 } });
+  });
+
   it("ends at a signal, also if nothing was written while it followed", async () => {
     const following = run("--follow");
     await following.tells("following etcd");

@@ -42,7 +42,7 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
         await LeaseCalls.with(
           context,
           async (calls) => {
-            const leases = new LeaseCopies(etcd, calls);
+            const leases = new LeaseCopies(etcd, calls, { isSameStore: etcd.clusterId === header.clusterId });
             const mirror = new Mirror({
               range,
               client,

@@ -12,6 +12,8 @@ const grantsMax = 3;
 interface Copy {
   readonly ttlMs: number;
   readonly renewedMs: number;
+  /** When this import found the copy missing; undefined: it existed. */
+  readonly missedMs: number | undefined;
 }
 
 /**
@@ -23,11 +25,14 @@ export class LeaseCopies {
   readonly #rstore: LeaseCalls;
   readonly #copies = new Map<bigint, Copy>();
   readonly #beginning = new Map<bigint, Promise<boolean>>();
+  /** Both sides have the same leases. Renewing them would keep those of ended programs alive. */
+  readonly #isSameStore: boolean;
   #hasLost = false;
 
-  constructor(etcd: EtcdClient, rstore: LeaseCalls) {
+  constructor(etcd: EtcdClient, rstore: LeaseCalls, { isSameStore }: { readonly isSameStore: boolean }) {
     this.#etcd = etcd;
     this.#rstore = rstore;
+    this.#isSameStore = isSameStore;
   }
 
   /** The shortest TTL of a copy; undefined: there are none. */
@@ -44,6 +49,12 @@ export class LeaseCopies {
     const beginning = this.#begin(id).finally(() => this.#beginning.delete(id));
     this.#beginning.set(id, beginning);
     return beginning;
+  }
+
+  /** Whether rstore lacked the copy after a moment. Keys that were attached to it before are gone. */
+  wasMissingSince(id: bigint, sinceMs: number): boolean {
+    const missedMs = this.#copies.get(id)?.missedMs;
+    return missedMs !== undefined && missedMs >= sinceMs;
   }
 
   /** Records that the copy has expired in rstore, which deleted its keys. */
@@ -81,9 +92,11 @@ export class LeaseCopies {
   async #begin(id: bigint): Promise<boolean> {
     const wantedMs = await this.#ttlMs(id);
     if (wantedMs === 0) return false;
+    if (this.#isSameStore) return true;
     const askedMs = performance.now();
     // The copy may exist: from an earlier import, or from a grant whose response was lost.
     let ttlMs = Number(await this.#rstore.keepAlive(id));
+    const missedMs = ttlMs === 0 ? performance.now() : undefined;
     for (let attempt = 1; ttlMs === 0; attempt++) {
       try {
         ttlMs = Number((await this.#rstore.grant(wantedMs, id)).ttlMs);
@@ -94,7 +107,7 @@ export class LeaseCopies {
         ttlMs = Number(await this.#rstore.keepAlive(id));
       }
     }
-    this.#copies.set(id, { ttlMs, renewedMs: askedMs });
+    this.#copies.set(id, { ttlMs, renewedMs: askedMs, missedMs });
     return true;
   }
 
@@ -112,7 +125,7 @@ export class LeaseCopies {
       for (const [i, id] of alive.entries()) {
         const ttlMs = Number(ttls[i] ?? 0n);
         if (ttlMs === 0) this.lose(id);
-        else this.#copies.set(id, { ttlMs, renewedMs });
+        else this.#copies.set(id, { ttlMs, renewedMs, missedMs: this.#copies.get(id)?.missedMs });
       }
     }
   }

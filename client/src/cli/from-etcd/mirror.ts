@@ -79,9 +79,19 @@ export class Mirror {
    * not have its lease either: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
    */
   async copy(revision: bigint, shown: (keys: number, total: number) => void): Promise<Counts> {
-    const { deleteExtra } = this.#options;
+    const { deleteExtra, leases } = this.#options;
     const counts: Counts = { keys: 0, written: 0, deleted: 0 };
-    const window = this.window();
+    const beganMs = performance.now();
+    const window = new PutWindow<Change & { readonly isThere: boolean }>(async (change) => {
+      if (change.isThere) {
+        // The lease needs renewals, too. If it has expired since the scan began, it took the key with it.
+        await leases.ensure(change.lease);
+        if (!leases.wasMissingSince(change.lease, beganMs)) return;
+      }
+      if (change.isDeleted) counts.deleted++;
+      else counts.written++;
+      await this.#write(change);
+    });
     const hasEnded = this.#endedLeases();
     let total = 0;
     try {
@@ -89,12 +99,11 @@ export class Mirror {
         const { key, left, right } = sides;
         if (left !== undefined) counts.keys++;
         shown(counts.keys, total);
-        if (isSame(sides)) continue;
+        const isThere = isSame(sides);
+        if (isThere && left?.lease === 0n) continue;
         if (left === undefined && !deleteExtra && (await hasEnded(right))) continue;
-        if (left === undefined) counts.deleted++;
-        else counts.written++;
         const change = left ?? { key, value: noBytes, lease: 0n };
-        await window.add(counts.keys, { ...change, isDeleted: left === undefined });
+        await window.add(counts.keys, { ...change, isDeleted: left === undefined, isThere });
       }
     } finally {
       await window.settled();
