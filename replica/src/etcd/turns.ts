@@ -33,6 +33,13 @@ export interface Turn {
   readonly lease: bigint;
 }
 
+/** A turn as one call holds it. Calls with the same lease share the turn, and the call that put its key last owns it. */
+interface Claim extends Turn {
+  readonly value: Uint8Array;
+  /** The revision at which this call put the key. */
+  readonly modRevision: bigint;
+}
+
 /** The queue of etcd's locks and elections. It uses the same keys as etcd's Go client. */
 export class Turns {
   readonly #parts: EtcdParts;
@@ -47,7 +54,7 @@ export class Turns {
 
   /**
    * Enters the queue and waits until all older keys are deleted. A caller that disconnects leaves the queue. A repeated
-   * call with the same lease keeps its place.
+   * call with the same lease keeps its place, also if the member of the earlier call notices the disconnect later.
    */
   async take(
     {
@@ -60,14 +67,22 @@ export class Turns {
     const { callOptions } = context;
     const lease = given === 0n ? await this.#grant(callOptions()) : given;
     const key = Buffer.concat([prefixOf(name), Buffer.from(lease.toString(16))]);
-    const turn = { name, key, lease, revision: await this.#enter(key, lease, value, callOptions()) };
+    const claim = await this.#enter({ name, key, lease, value }, callOptions());
+    // A repeated call that has seen no older key must not delete the key: an earlier call may hold the lock.
+    let mayWithdraw = claim.revision === claim.modRevision;
     try {
-      await this.#waitForOlder(turn, context);
+      for (;;) {
+        const { kvs, header } = await this.#kv.range(newestBefore(claim), callOptions());
+        if (kvs[0] === undefined) break;
+        mayWithdraw = true;
+        await this.#waitForDeletion(kvs[0].key, header!.revision + 1n, context);
+      }
+      await this.#confirm(claim, callOptions());
     } catch (thrown) {
-      await this.leave(turn, callOptions());
+      if (mayWithdraw) await this.#deleteIf(isModifiedAt(key, claim.modRevision), callOptions());
       throw thrown;
     }
-    return turn;
+    return claim;
   }
 
   async #grant(call: CallOptions): Promise<bigint> {
@@ -78,48 +93,50 @@ export class Turns {
     return ID;
   }
 
-  /** Returns the create revision of the key, which may already exist. */
-  async #enter(key: Uint8Array, lease: bigint, value: Uint8Array, call: CallOptions): Promise<bigint> {
+  /** Puts the key, which may already exist. */
+  async #enter(wanted: Omit<Claim, "revision" | "modRevision">, call: CallOptions): Promise<Claim> {
+    const { key, value, lease } = wanted;
+    const put = { request: { case: "requestPut", value: { key, value, lease } } } as const;
     const request = create(TxnRequestSchema, {
       compare: [isCreatedAt(key, 0n)],
-      success: [{ request: { case: "requestPut", value: { key, value, lease } } }],
-      failure: [{ request: { case: "requestRange", value: { key } } }],
+      success: [put],
+      failure: [{ request: { case: "requestRange", value: { key } } }, put],
     });
-    const { succeeded, header, responses } = await this.#kv.txn(request, call);
-    const [found] = responses;
-    if (succeeded || found?.response.case !== "responseRange") return header!.revision;
-    const [own] = found.response.value.kvs;
-    if (own === undefined) return header!.revision;
-    if (Buffer.compare(own.value, value) !== 0)
-      await this.#kv.txn(putIfCreatedAt(key, own.createRevision, value, lease), call);
-    return own.createRevision;
+    const { header, responses } = await this.#kv.txn(request, call);
+    const { response } = responses[0]!;
+    const existing = response.case === "responseRange" ? response.value.kvs[0] : undefined;
+    const modRevision = header!.revision;
+    return { ...wanted, revision: existing?.createRevision ?? modRevision, modRevision };
   }
 
-  async #waitForOlder(turn: Turn, context: LongContext): Promise<void> {
-    const { callOptions } = context;
-    for (;;) {
-      const { kvs, header } = await this.#kv.range(newestBefore(turn), callOptions());
-      const [older] = kvs;
-      if (older === undefined) break;
-      const key = { start: older.key, end: undefined };
-      for await (const event of followChanges(this.#parts.api, key, header!.revision + 1n, context)) {
-        if (isDeletion(event)) break;
-      }
+  /** Also returns if the history from `from` on is compacted. */
+  async #waitForDeletion(key: Uint8Array, from: bigint, context: LongContext): Promise<void> {
+    for await (const event of followChanges(this.#parts.api, { start: key, end: undefined }, from, context)) {
+      if (isDeletion(event)) return;
     }
-    const { kvs } = await this.#kv.range(create(RangeRequestSchema, { key: turn.key }), callOptions());
-    if (kvs[0]?.createRevision === turn.revision) return;
+  }
+
+  /** Throws if the key is gone. Puts it again if a later call owns it, which would delete it when it is cancelled. */
+  async #confirm({ key, revision, modRevision, value, lease }: Claim, call: CallOptions): Promise<void> {
+    const { kvs } = await this.#kv.range(create(RangeRequestSchema, { key }), call);
+    if (kvs[0]?.modRevision === modRevision) return;
+    const { succeeded } = await this.#kv.txn(putIfCreatedAt(key, revision, value, lease), call);
+    if (succeeded) return;
     throw new ReplicaError("lease-not-found", "the lease ended while its holder waited", {
       outcome: "not-applied",
     });
   }
 
-  async leave({ key, revision }: Pick<Turn, "key" | "revision">, call: CallOptions): Promise<bigint> {
+  leave({ key, revision }: Pick<Turn, "key" | "revision">, call: CallOptions): Promise<void> {
+    return this.#deleteIf(isCreatedAt(key, revision), call);
+  }
+
+  async #deleteIf(compare: Compare, call: CallOptions): Promise<void> {
     const request = create(TxnRequestSchema, {
-      compare: [isCreatedAt(key, revision)],
-      success: [{ request: { case: "requestDeleteRange", value: { key } } }],
+      compare: [compare],
+      success: [{ request: { case: "requestDeleteRange", value: { key: compare.key } } }],
     });
-    const { header } = await this.#kv.txn(request, call);
-    return header!.revision;
+    await this.#kv.txn(request, call);
   }
 }
 
@@ -134,7 +151,7 @@ function endOf(prefix: Buffer): Buffer {
   return end;
 }
 
-export function isCreatedAt(key: Uint8Array, revision: bigint): Compare {
+function isCreatedAt(key: Uint8Array, revision: bigint): Compare {
   return create(CompareSchema, {
     key,
     result: CompareResult.EQUAL,
@@ -143,6 +160,16 @@ export function isCreatedAt(key: Uint8Array, revision: bigint): Compare {
   });
 }
 
+function isModifiedAt(key: Uint8Array, revision: bigint): Compare {
+  return create(CompareSchema, {
+    key,
+    result: CompareResult.EQUAL,
+    target: CompareTarget.MOD,
+    targetUnion: { case: "modRevision", value: revision },
+  });
+}
+
+/** With lease 0 the key keeps its lease. A key without one would block the queue for ever. */
 export function putIfCreatedAt(
   key: Uint8Array,
   revision: bigint,
@@ -151,7 +178,7 @@ export function putIfCreatedAt(
 ): TxnRequest {
   return create(TxnRequestSchema, {
     compare: [isCreatedAt(key, revision)],
-    success: [{ request: { case: "requestPut", value: { key, value, lease } } }],
+    success: [{ request: { case: "requestPut", value: { key, value, lease, ignoreLease: lease === 0n } } }],
   });
 }
 

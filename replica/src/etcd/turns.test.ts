@@ -1,0 +1,75 @@
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { until } from "../rpc/rpc-harness.ts";
+import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
+
+const bytes = (text: string): Uint8Array => Buffer.from(text);
+
+let etcd: EtcdHarness;
+beforeAll(async () => {
+  etcd = await startEtcdHarness();
+});
+afterAll(() => etcd.close());
+
+const grant = async (): Promise<bigint> => (await etcd.lease.leaseGrant({ TTL: 600n })).ID;
+
+async function queueOf(name: string) {
+  return (await etcd.kv.range({ key: bytes(`${name}/`), rangeEnd: bytes(`${name}0`) })).kvs;
+}
+
+/** Starts a call for a lock that is held, and resolves when the call has put its key. */
+async function wait(name: string, lease: bigint) {
+  const revision = async () => (await etcd.kv.range({ key: bytes(name) })).header!.revision;
+  const before = await revision();
+  const ending = new AbortController();
+  const locked = etcd.lock.lock({ name: bytes(name), lease }, { signal: ending.signal });
+  locked.catch(() => {});
+  await until(async () => (await revision()) > before, "the call is in the queue");
+  return { locked, cancel: () => ending.abort() };
+}
+
+/** Resolves when the member has handled the calls that were cancelled before. */
+async function afterCancels(name: string): Promise<void> {
+  const lease = await grant();
+  (await wait(name, lease)).cancel();
+  await until(async () => (await queueOf(name)).every((kv) => kv.lease !== lease), "the call has left");
+}
+
+it("a cancelled call for a lock leaves the key to a later call with the same lease", async () => {
+  const holder = await etcd.lock.lock({ name: bytes("retried") });
+  const lease = await grant();
+  const first = await wait("retried", lease);
+  const retry = await wait("retried", lease);
+  first.cancel();
+  await afterCancels("retried");
+  await etcd.lock.unlock({ key: holder.key });
+  await retry.locked;
+  expect(await queueOf("retried")).toMatchObject([{ lease }]);
+});
+
+it("the key is deleted when all calls with its lease are cancelled", async () => {
+  await etcd.lock.lock({ name: bytes("cancelled") });
+  const lease = await grant();
+  const calls = [await wait("cancelled", lease), await wait("cancelled", lease)];
+  for (const { cancel } of calls) cancel();
+  await until(async () => (await queueOf("cancelled")).length === 1, "only the holder is left");
+});
+
+it("a call that gets a lock takes its key back from a call that arrived late", async () => {
+  const holder = await etcd.lock.lock({ name: bytes("late") });
+  const lease = await grant();
+  const retry = await wait("late", lease);
+  const { key } = (await queueOf("late")).find((kv) => kv.lease === lease)!;
+  // The late call has put the key at a member that hangs, and will delete it if it is unchanged.
+  const late = await etcd.kv.put({ key, lease });
+  await etcd.lock.unlock({ key: holder.key });
+  await retry.locked;
+  const [held] = await queueOf("late");
+  expect(held!.modRevision).toBeGreaterThan(late.header!.revision);
+});
+
+it("a leader that proclaims without naming its lease still ends with the lease", async () => {
+  const lease = await grant();
+  const { leader } = await etcd.election.campaign({ name: bytes("election"), lease });
+  await etcd.election.proclaim({ leader: { ...leader!, lease: 0n }, value: bytes("new") });
+  expect(await queueOf("election")).toMatchObject([{ lease }]);
+});
