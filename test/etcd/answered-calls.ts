@@ -19,7 +19,10 @@ const answers = new Map<DescMethod, string>([
   [memberPromote, membersAnswer],
   [Maintenance.method.alarm, "`NOSPACE` while puts are refused. It ends with its cause and can't be set"],
   [Maintenance.method.status, "version 3.6.14; the quota is `quotaBytes`"],
-  [Maintenance.method.defragment, "does nothing: the store reuses its space"],
+  [
+    Maintenance.method.defragment,
+    "frees nothing, since the store reuses its space. A full member first waits for the space of the last compaction",
+  ],
   [Maintenance.method.hash, "equal on members with the same data; not etcd's number"],
   [Maintenance.method.hashKV, "equal on members at the same revisions; not etcd's number"],
   [
@@ -29,6 +32,8 @@ const answers = new Map<DescMethod, string>([
   [Maintenance.method.moveLeader, "`Unimplemented`: use `rstore move-leader`"],
   [Maintenance.method.downgrade, "`no inflight downgrade job`, or `invalid downgrade target version`"],
   [Auth.method.authenticate, "a token that every member accepts for a day, also after restarts"],
+  [Lock.method.lock, "as in etcd, but see below for repeated calls and ended leases"],
+  [Election.method.campaign, "as in etcd, but see below for repeated calls and ended leases"],
 ]);
 
 export function answerOf(method: DescMethod): string {

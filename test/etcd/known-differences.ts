@@ -11,7 +11,7 @@ export interface KnownDifference {
   readonly etcd: string;
   readonly rstore: string;
   readonly reason: string;
-  /** The last call is answered differently. None: that depends on the time that calls take, on JSON, or on several members. */
+  /** The last call is answered differently. None: that depends on the time that calls take, on JSON, on users, on locks, or on several members. */
   readonly example?: readonly Call[];
 }
 
@@ -140,6 +140,42 @@ export const knownDifferences: readonly KnownDifference[] = [
     etcd: "a removed member ends",
     rstore: "`there is no connection available`; reads say why",
     reason: "Only after this text does Go's client repeat a write on another member.",
+  },
+  {
+    call: "Lock, Campaign: the lease ends while the caller waits",
+    etcd: "Lock: `mutex: session is expired`; Campaign succeeds",
+    rstore: "`requested lease not found`",
+    reason: "The key of the caller is gone, so it would lead beside another one.",
+  },
+  {
+    call: "Lock, Campaign: a call is repeated with the same lease, and the first one is cancelled later",
+    etcd: "deletes the key, also if the second call has the lock",
+    rstore: "keeps the key, which each call puts again",
+    reason: "A member that hung notices late that its caller has gone to another member.",
+  },
+  {
+    call: "Lock, Unlock, Campaign, Proclaim, Resign: errors of keys, leases and rights",
+    etcd: "have the code `Unknown`",
+    rstore: "have the codes that they have in other calls",
+    reason: "The texts are the same.",
+  },
+  {
+    call: "Proclaim without the lease of the leader",
+    etcd: "attaches the key to a new lease of 60 s",
+    rstore: "the key keeps its lease",
+    reason: "Nobody would renew the new lease.",
+  },
+  {
+    call: "LeaseKeepAlive, LeaseLeases: a user without rights to the keys of a lease",
+    etcd: "`permission denied`",
+    rstore: "renews and lists the lease",
+    reason: "Neither call shows a key. Revoking the lease and listing its keys need the rights.",
+  },
+  {
+    call: "UserChangePassword for a user without a password",
+    etcd: "succeeds, but the user still can't log in",
+    rstore: "the user logs in with the new password",
+    reason: "A user has a password exactly if one was set.",
   },
   {
     call: "Txn: a range at a negative revision",

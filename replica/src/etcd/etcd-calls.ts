@@ -1,8 +1,7 @@
-import { create, type DescMessage, type DescMethodUnary, type MessageShape } from "@bufbuild/protobuf";
+import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
   Cluster,
-  DefragmentResponseSchema,
   DowngradeRequest_DowngradeAction as DowngradeAction,
   KV,
   Lease,
@@ -15,7 +14,6 @@ import { type HotCall, hotCall } from "../rpc/client-api.ts";
 import { Answers } from "./answers.ts";
 import { authCalls } from "./auth-calls.ts";
 import { type CallTable, longCall, responsesToOne, type StreamingCall, streamingCall } from "./call-table.ts";
-import { headerFrom } from "./convert.ts";
 import { ElectionCalls } from "./election-calls.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
@@ -24,6 +22,7 @@ import { LeaseCalls } from "./lease-calls.ts";
 import { LockCalls } from "./lock-calls.ts";
 import { MaintenanceCalls } from "./maintenance-calls.ts";
 import { listMembers } from "./member-calls.ts";
+import { permitStatus } from "./permit-status.ts";
 import { Turns } from "./turns.ts";
 import { answerWatches } from "./watch-calls.ts";
 
@@ -93,26 +92,20 @@ function responseStreams(election: ElectionCalls, maintenance: MaintenanceCalls)
 
 function maintenanceCalls({ api }: EtcdParts, maintenance: MaintenanceCalls): readonly HotCall[] {
   const { method } = Maintenance;
-  /** For methods that read no keys. */
-  const permitted = <Input extends DescMessage, Output extends DescMessage>(
-    type: "inspect" | "administer",
-    called: DescMethodUnary<Input, Output>,
-    run: (request: MessageShape<Input>) => MessageShape<Output>,
-  ): HotCall =>
-    hotCall(called, async (request, call) => {
-      await api.permit({ type }, call);
-      return run(request);
-    });
   return [
-    permitted("inspect", method.status, () => maintenance.status()),
-    permitted("inspect", method.alarm, (request) => maintenance.alarm(request)),
+    hotCall(method.status, async (_, call) => {
+      await permitStatus(api, call);
+      return maintenance.status();
+    }),
+    hotCall(method.alarm, async (request, call) => {
+      await permitStatus(api, call);
+      return maintenance.alarm(request);
+    }),
     hotCall(method.hashKV, (request, call) => maintenance.hashKV(request, call)),
     hotCall(method.hash, (_, call) => maintenance.hash(call)),
-    // The store needs no defragmentation.
-    permitted("administer", method.defragment, () =>
-      create(DefragmentResponseSchema, { header: headerFrom(api.answerState()) }),
-    ),
-    permitted("administer", method.downgrade, ({ action }) => {
+    hotCall(method.defragment, (_, call) => maintenance.defragment(call)),
+    hotCall(method.downgrade, async ({ action }, call) => {
+      await api.permit({ type: "administer" }, call);
       throw etcdError(action === DowngradeAction.CANCEL ? "noDowngrade" : "invalidDowngradeVersion");
     }),
   ];

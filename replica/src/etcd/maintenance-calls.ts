@@ -1,9 +1,11 @@
+import { setTimeout as pause } from "node:timers/promises";
 import {
   AlarmRequest_AlarmAction as AlarmAction,
   type AlarmMember,
   type AlarmRequest,
   type AlarmResponse,
   AlarmType,
+  type DefragmentResponse,
   type HashKVRequest,
   type HashKVResponse,
   type HashResponse,
@@ -17,7 +19,11 @@ import type { EtcdParts } from "./etcd-parts.ts";
 import { Snapshots } from "./snapshot/snapshots.ts";
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from "./version.ts";
 
-/** The calls of etcd's Maintenance service that return data. */
+/** Longer than the replica needs to write a removal of history and to measure its space again. */
+const SPACE_WAIT_MAX_MS = 3_000;
+const SPACE_CHECK_MS = 50;
+
+/** The calls of etcd's Maintenance service. */
 export class MaintenanceCalls {
   readonly #parts: EtcdParts;
   readonly #snapshots: Snapshots;
@@ -63,6 +69,20 @@ export class MaintenanceCalls {
     if (!isFull()) return [];
     const { memberId: memberID } = api.answerState();
     return [{ $typeName: "etcdserverpb.AlarmMember", memberID, alarm: AlarmType.NOSPACE }];
+  }
+
+  /**
+   * The store needs no defragmentation. But scripts expect that the space of a compaction is free after one, so a full
+   * member waits for it.
+   */
+  async defragment(call: CallOptions): Promise<DefragmentResponse> {
+    const { api, isFull } = this.#parts;
+    await api.permit({ type: "administer" }, call);
+    if (isFull()) await api.historyRemoved(call);
+    const nowMs = performance.now();
+    const endMs = nowMs + Math.min(SPACE_WAIT_MAX_MS, (call.deadlineMs - nowMs) / 2);
+    while (isFull() && performance.now() < endMs) await pause(SPACE_CHECK_MS);
+    return { $typeName: "etcdserverpb.DefragmentResponse", header: headerFrom(api.answerState()) };
   }
 
   /** The hash is equal on all members at the same revision, but differs from the hash of etcd. */

@@ -1,6 +1,7 @@
 import type { Member, MemberListRequest, MemberListResponse } from "@rstore/proto/etcd/rpc";
 import type { CallOptions, ReplicaApi } from "../runtime/replica-api.ts";
 import { headerFrom } from "./convert.ts";
+import { permitStatus } from "./permit-status.ts";
 
 /** etcd clients replace their configured addresses with the addresses of this list. */
 export async function listMembers(
@@ -8,7 +9,7 @@ export async function listMembers(
   { linearizable }: MemberListRequest,
   call: CallOptions,
 ): Promise<MemberListResponse> {
-  await api.permit({ type: "inspect" }, call);
+  await permitStatus(api, call);
   const consistency = linearizable ? "linearizable" : "serializable";
   const { members } = await api.listMembers({ ...call, consistency, minRevision: 0n });
   return {
