@@ -21,6 +21,19 @@ const folderMode = 0o700;
 /** Not every platform of Node.js has O_DSYNC. */
 const durableWrites = constants.O_DSYNC ?? constants.O_SYNC;
 
+/** O_TMPFILE of Linux, which Node.js does not name. */
+const unnamedFile = 0o20000000 | constants.O_DIRECTORY;
+
+/** Some file systems that make inodes on demand always report none as free. A file without a name leaves nothing after a crash. */
+async function refusesNewFile(folder: string): Promise<boolean> {
+  try {
+    await (await open(folder, unnamedFile | constants.O_WRONLY, fileMode)).close();
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "ENOSPC";
+  }
+}
+
 class SystemFile implements LogFile {
   readonly #handle: FileHandle;
 
@@ -82,7 +95,8 @@ export const systemFiles: FileSystem = {
   async space(path) {
     const { bavail, blocks, bsize, files, ffree } = await statfs(path);
     // File systems without a limit, such as Btrfs, report no inodes at all.
-    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, isOutOfInodes: files > 0 && ffree === 0 };
+    const isOutOfInodes = files > 0 && ffree === 0 && (await refusesNewFile(path));
+    return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, isOutOfInodes };
   },
   writeFileDurably(path, data) {
     const file = openSync(path, "w", fileMode);
