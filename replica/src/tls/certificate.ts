@@ -1,5 +1,6 @@
+import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { createSecureContext } from "node:tls";
+import { createSecureContext, getCACertificates } from "node:tls";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { firstEnding } from "./first-ending.ts";
 
@@ -24,17 +25,24 @@ export interface Certificate {
   readonly endingAuthority: string | undefined;
 }
 
-/** Reads a certificate with its key and authorities. Rejects with an error for the administrator. */
-export async function readCertificate({ certFile, keyFile, caFile }: CertificateFiles): Promise<Certificate> {
+/**
+ * Reads a certificate with its key and authorities. Returns `known` if the files are unchanged, because parsing a bundle of
+ * authorities blocks the process for tens of milliseconds. Rejects with an error for the administrator.
+ */
+export async function readCertificate(
+  { certFile, keyFile, caFile }: CertificateFiles,
+  known?: Certificate,
+): Promise<Certificate> {
   const [cert, key, ca] = await Promise.all([
     readPem(certFile),
     readPem(keyFile),
     caFile === undefined ? undefined : readPem(caFile),
   ]);
+  if (known !== undefined && isSame(known, { cert, key, ca })) return known;
   const own = certificateOfKey({ cert, certFile, key, keyFile });
   if (caFile !== undefined && ca !== undefined) firstCertificate(ca, caFile);
   createSecureContext({ cert, key, ca });
-  const ending = firstEnding(own, ca === undefined ? [cert] : [cert, ca]);
+  const ending = ca === undefined ? publicEnding(own, cert) : firstEnding(own, [cert, ca]);
   return {
     cert,
     key,
@@ -48,4 +56,15 @@ export async function readCertificate({ certFile, keyFile, caFile }: Certificate
 
 async function readPem(file: string): Promise<Buffer> {
   return decodePem(await readFile(file));
+}
+
+/** The chain of a public authority may end with a cross-signed copy of a root that clients trust for longer. */
+function publicEnding(own: X509Certificate, cert: Buffer): X509Certificate {
+  if (firstEnding(own, [cert]) === own) return own;
+  return firstEnding(own, [cert, Buffer.from(getCACertificates().join("\n"))]);
+}
+
+function isSame(one: Certificate, other: Pick<Certificate, "cert" | "key" | "ca">): boolean {
+  const isCaSame = one.ca === undefined || other.ca === undefined || one.ca.equals(other.ca);
+  return one.cert.equals(other.cert) && one.key.equals(other.key) && isCaSame;
 }

@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
 import { opensslAuthority } from "@rstore/proto/testing/test-authority";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { readCertificate } from "./certificate.ts";
 import { ServerCertificate } from "./server-certificate.ts";
 
 const DAY_MS = 86_400_000;
@@ -102,6 +104,20 @@ describe("a certificate whose authority ends first", () => {
     expect((await open()).current.endsMs).toBe(nowMs + 365 * DAY_MS);
   });
 
+  test("does not end with the cross-signed copy of a root that clients trust by default", async () => {
+    const root = opensslAuthority({ name: "root", days: 1000 });
+    const issuer = opensslAuthority({ name: "old root" });
+    const crossSigned = opensslAuthority({ name: "root", key: root.key, issuer, days: 1 });
+    const { cert, key } = await issue(root);
+    save({ cert: cert + crossSigned.cert, key });
+    const withoutCa = { ...files, caFile: undefined };
+    expect((await readCertificate(withoutCa)).endingAuthority).toContain("CN=root");
+    const trusted = getCACertificates();
+    onTestFinished(() => setDefaultCACertificates(trusted));
+    setDefaultCACertificates([root.cert]);
+    expect((await readCertificate(withoutCa)).endsMs).toBe(nowMs + 365 * DAY_MS);
+  });
+
   test("does not replace one that works after its authority has expired", async () => {
     const root = await createAuthority("root", lasting(1000));
     const expired = await createAuthority("expired", lasting(-1));
@@ -136,4 +152,13 @@ test("refused files stay a problem while the reason changes", async () => {
   expect(certificate.problems(nowMs)).toEqual([expect.stringContaining("contains no private key")]);
   await certificate.read();
   expect(certificate.problems(nowMs)).toEqual([expect.stringContaining("contains no certificate")]);
+});
+
+test("unchanged files are not parsed again", async () => {
+  const root = await createAuthority("root", lasting(1000));
+  save(await issue(root), root);
+  const known = await readCertificate(files);
+  expect(await readCertificate(files, known)).toBe(known);
+  writeFileSync(files.caFile, root.cert + (await createAuthority("next", lasting(1000))).cert);
+  expect(await readCertificate(files, known)).not.toBe(known);
 });

@@ -89,8 +89,8 @@ export class ServerCertificate {
     if (this.#isReading) return;
     this.#isReading = true;
     try {
-      const next = await readCertificate(this.#options.files);
-      if (isSame(next, this.#current)) {
+      const next = await readCertificate(this.#options.files, this.#current);
+      if (next === this.#current) {
         this.#forgetRefusal();
         return;
       }
@@ -158,11 +158,6 @@ export class ServerCertificate {
     const { names, endsMs } = this.#current;
     this.#options.log?.record("certificate.loaded", { port: this.port, names, until: dateText(endsMs) });
   }
-}
-
-function isSame(one: Certificate, other: Certificate): boolean {
-  const isCaSame = one.ca === undefined || other.ca === undefined || one.ca.equals(other.ca);
-  return one.cert.equals(other.cert) && one.key.equals(other.key) && isCaSame;
 }
 
 function validityRefusal(certificate: Certificate, nowMs: number): string | undefined {
