@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
 import { encodeMemberRecords } from "@rstore/replica/internal/apply/member-records";
@@ -48,4 +48,18 @@ test("a disk is recovered in place once, however often the command runs, as befo
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toEqual({ recovered: false });
   rmSync(folder, { recursive: true });
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toEqual({ recovered: false });
+});
+
+test("a directory behind a symbolic link is recovered on its own disk, also after an interruption", async () => {
+  const folder = join(scratchDirectory("volume"), "data");
+  const link = join(scratchDirectory("recover"), "rstore");
+  const memberId = await oneOfThree(folder);
+  symlinkSync(folder, link);
+  const { plan } = await rstoreJson<{ plan: string }>(undefined, ["recover", link]);
+  const inPlace = ["recover", link, "--in-place", "--if-needed", "--confirm", plan];
+  expect(await rstoreJson(undefined, inPlace)).toMatchObject({ keys: 1 });
+  expect(lstatSync(link).isSymbolicLink()).toBe(true);
+  renameSync(folder, `${folder}.recovering`);
+  expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: false });
+  expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
 });

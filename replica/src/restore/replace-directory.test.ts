@@ -3,10 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import type { RestoreResult, SurvivorReport } from "@rstore/proto/backup/restore-stream";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
-import { finishReplacement } from "./replace-directory.ts";
+import { systemFiles } from "../storage/system/system-files.ts";
+import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { tools } from "./tools.ts";
 
 const failed = (error: Error): never => {
@@ -67,5 +68,18 @@ test("an interrupted recovery begins again, and the old directory stays whole", 
   await recover(old, recovered);
   expect(await finishReplacement({ old, recovered, memberId })).toBe(false);
   expect(existsSync(recovered)).toBe(false);
+  expect(await inspect(old)).toMatchObject({ memberId, keys: 1 });
+});
+
+test("a mount point is refused with advice, and no copy stays beside it", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  await recover(old, recovered);
+  const busy = Object.assign(new Error("resource busy or locked"), { code: "EBUSY" });
+  const rename = vi.spyOn(systemFiles, "rename").mockRejectedValueOnce(busy);
+  onTestFinished(() => rename.mockRestore());
+  await expect(replaceDirectory({ old, recovered, memberId })).rejects.toThrow(/mount point.*--data-dir/);
+  expect(existsSync(recovered)).toBe(false);
+  const { clusterId } = await recover(old, join(old, "new"));
+  expect(await inspect(join(old, "new"))).toMatchObject({ clusterId, keys: 1 });
   expect(await inspect(old)).toMatchObject({ memberId, keys: 1 });
 });

@@ -1,11 +1,15 @@
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
+import { FatalError } from "../errors.ts";
 import { durableRename, layoutOf } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { hasData } from "./survivor.ts";
 
 const { files } = systemMachine;
+
+/** The errors of renaming a mount point. */
+const mountPointCodes = new Set(["EBUSY", "EXDEV"]);
 
 /** The directory of a new cluster, until it takes the place of the old one. */
 interface Replacement {
@@ -18,7 +22,14 @@ interface Replacement {
 /** Moves the old directory into the new one, where the data of a reset member would be, and then the new one to its place. */
 export async function replaceDirectory(replacement: Replacement): Promise<void> {
   const { old, recovered } = replacement;
-  await durableRename(files, old, asideIn(recovered, replacement));
+  try {
+    await durableRename(files, old, asideIn(recovered, replacement));
+  } catch (cause) {
+    if (!mountPointCodes.has((cause as NodeJS.ErrnoException).code ?? "")) throw cause;
+    await files.remove(recovered);
+    const message = `${old} is a mount point, so --in-place can't move it, and it is unchanged: give --data-dir ${join(old, "new")} instead, and start the replica on that folder`;
+    throw new FatalError("wrongDirectory", message, { cause });
+  }
   await durableRename(files, recovered, old);
 }
 

@@ -1,4 +1,5 @@
-import { resolve } from "node:path";
+import { readlink, realpath } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
 import type {
   RecoverRequest,
@@ -13,6 +14,9 @@ import { table } from "../output.ts";
 import { plural } from "../plural.ts";
 import { type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
+
+/** As in Linux. */
+const LINKS_MAX = 40;
 
 export interface RecoverFlags extends ReplicaFlags {
   readonly confirm?: string;
@@ -30,10 +34,12 @@ interface RecoveryPlan {
 /** Shows what is left of a cluster without a majority, and makes a new cluster of it when that plan is confirmed. */
 export async function recoverCluster(
   context: CommandContext,
-  folders: readonly string[],
+  given: readonly string[],
   flags: RecoverFlags,
 ): Promise<void> {
   const { io } = context;
+  const folders =
+    flags.inPlace === true ? await Promise.all(given.map((one) => behindLinks(resolve(io.cwd, one)))) : given;
   if (await isReplaced(context, folders, flags)) {
     const message = `${folders[0]} has no data of the plan's member any more: nothing is changed`;
     if (flags.ifNeeded !== true) throw new CliError(exitCodes.notApplied, message);
@@ -78,6 +84,16 @@ export async function recoverCluster(
       "add the others with empty disks, and never start a replica of the old cluster again",
     ].join("\n"),
   );
+}
+
+/**
+ * To replace a symbolic link would put the new directory on the disk of the link. `realpath` does not suffice, because the
+ * target is missing after an interrupted replacement.
+ */
+async function behindLinks(path: string, linksMax = LINKS_MAX): Promise<string> {
+  const target = await readlink(path).catch(() => undefined);
+  if (target === undefined || linksMax === 0) return path;
+  return behindLinks(resolve(await realpath(dirname(path)), target), linksMax - 1);
 }
 
 /** Where the new directory is until it takes the place of the old one. */
