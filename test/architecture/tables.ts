@@ -199,6 +199,10 @@ export const folders: readonly Folder[] = [
       "replica/src/runtime",
       "replica/src/storage",
       "replica/src/storage/system",
+      // Asks the members in --join whether a restore is needed.
+      "replica/src/tls",
+      "replica/src/transport",
+      "replica/src/transport/http2",
     ],
   },
   {

@@ -5,7 +5,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { rstore } from "../backup/commands.ts";
+import { rstore, rstoreJson } from "../backup/commands.ts";
 import { newestVersion } from "../client/newest-version.ts";
 import { type Cluster, refusal } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -84,6 +84,30 @@ describe("replicas with --join", () => {
     // Nobody can know of a cluster whose members don't answer.
     await survivor!.kill();
     await membershipAt(lost.peerUrl).bootstrap(founding);
+  });
+
+  it("get no second cluster from restore --if-needed, and report one that was restored beside theirs (B3)", async () => {
+    const cluster = await clusterForTest(1);
+    const founder = cluster.replica(0);
+    const place = `${cluster.directory}/backups`;
+    await rstoreJson(cluster, ["backup", "create", place]);
+    const other = await clusterForTest(0);
+    const restore = ["restore", place, "--if-needed", "--data-dir", `${other.directory}/r1`];
+    const env = { RSTORE_JOIN: founder.peerUrl };
+    expect(await rstoreJson(undefined, restore, env)).toEqual({ restored: false });
+
+    // Nobody can know of a cluster whose members don't answer.
+    await founder.kill();
+    expect(await rstoreJson(undefined, restore, env)).toHaveProperty("clusterId");
+    const restored = await other.addReplica({ join: founder.peerUrl });
+    await restored.ready();
+    await founder.start();
+    const problem = /problem\.raised.*in its --join belongs to cluster/;
+    await eventually("the log reports the other cluster", () => problem.test(restored.log()));
+    const health = await rstore(other, ["health"]);
+    expect(health).toMatchObject({ code: 6, stdout: expect.stringContaining(founder.peerUrl) });
+    await founder.kill();
+    await eventually("the problem ends", async () => (await rstore(other, ["health"])).code === 0);
   });
 
   it("join with the certificate of a member, which is valid only for their own address, and leave with it", async () => {

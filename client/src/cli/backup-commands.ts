@@ -119,7 +119,10 @@ function addRestore(program: Command, io: CliIo): void {
     .option("--time <time>", "the state at this time, such as 2026-05-04T10:00:00Z", timeFrom)
     .option("--cluster <id>", "the backups of this cluster; needed if the place has those of several")
     .option("--without <names...>", "leave out these backups, such as a damaged one, and use those before it")
-    .option("--if-needed", "do nothing if the data directory belongs to a member of a cluster already")
+    .option(
+      "--if-needed",
+      "do nothing if the data directory, or a replica in the setting join, belongs to a cluster",
+    )
     .addHelpText(
       "after",
       `

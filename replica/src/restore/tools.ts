@@ -1,6 +1,8 @@
 import type { RecoverRequest, ReplacedRequest, ReplacedResult } from "@rstore/proto/backup/restore-stream";
+import { formatId } from "@rstore/proto/words/ids";
 import type { FatalError } from "../errors.ts";
 import type { ReplicaConfig } from "../runtime/config.ts";
+import { clusterToJoin } from "./cluster-to-join.ts";
 import { recover } from "./recover.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { restore } from "./restore.ts";
@@ -26,8 +28,10 @@ export const tools: Readonly<Record<string, Tool>> = {
   async replaced({ dataDir: old }, input): Promise<ReplacedResult> {
     return { isReplaced: await finishReplacement({ old, ...(await readJson<ReplacedRequest>(input)) }) };
   },
-  async belongs({ dataDir }) {
-    return { isMember: await belongsToMember(dataDir) };
+  async belongs(config) {
+    if (await belongsToMember(config.dataDir)) return { isMember: true };
+    const found = await clusterToJoin(config);
+    return { isMember: false, joins: found && { ...found, clusterId: formatId(found.clusterId) } };
   },
   async inspect({ dataDir }, _input, failed) {
     const survivor = await Survivor.open(dataDir, failed);

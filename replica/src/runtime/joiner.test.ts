@@ -7,7 +7,7 @@ import { PeerError } from "../transport/peer-error.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import { Joiner } from "./joiner.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
-import type { ReplicaApi } from "./replica-api.ts";
+import type { Replica } from "./replica.ts";
 
 /** Creates the joiner of member 4. Every call to another member returns or throws `answer`. `left` is the member id in the file `left`. */
 function createJoiner(api: object, answer: object, left?: bigint) {
@@ -16,7 +16,7 @@ function createJoiner(api: object, answer: object, left?: bigint) {
   const remove = vi.fn(async () => {});
   const readFile = async () => (left === undefined ? undefined : Buffer.from(formatId(left)));
   const joiner = new Joiner({
-    api: api as ReplicaApi,
+    api: { setOtherCluster() {}, ...api } as unknown as Replica,
     call: (() =>
       answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer)) as unknown as CallPeerPort,
     config: { dataDir: "data", join: "http://a.example:4101", joinToken: "" },
@@ -80,4 +80,28 @@ test.each([
   joiner.stop();
   expect(reset.mock.calls).toEqual(resets ? [[1n, 4n, 9n]] : []);
   expect(remove).toHaveBeenCalledTimes(resets ? 1 : 0);
+});
+
+test.each([
+  { what: "reports another cluster in its --join", kinds: ["voter"], clusterId: 2n, reports: true },
+  { what: "reports it beside a learner", kinds: ["voter", "learner"], clusterId: 2n, reports: true },
+  { what: "ignores it beside another voter", kinds: ["voter", "voter"], clusterId: 2n, reports: false },
+  { what: "ignores it as a learner", kinds: ["learner", "voter"], clusterId: 2n, reports: false },
+  { what: "ignores a blank replica", kinds: ["voter"], clusterId: 0n, reports: false },
+  { what: "ignores its own learner", kinds: ["voter", "learner"], clusterId: 1n, reports: false },
+])("a member $what (B3)", async ({ kinds, clusterId, reports }) => {
+  const api = {
+    identity: () => ({ ...identity, clusterId: 1n }),
+    status: () => ({ role: "leader" }),
+    listMembers: async () => ({
+      members: kinds.map((kind, at) => ({ id: identity.memberId + BigInt(at), kind })),
+    }),
+    setOtherCluster: vi.fn(),
+  };
+  const { joiner, clock } = createJoiner(api, { clusterId });
+  joiner.start();
+  await clock.idle(1_000);
+  joiner.stop();
+  const other = reports ? { peerUrl: "http://a.example:4101", clusterId } : undefined;
+  expect(api.setOtherCluster.mock.calls).toEqual([[other]]);
 });

@@ -6,14 +6,17 @@ import type { MemberId } from "../raft/types.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import type { Clock } from "./clock.ts";
+import { clustersAt, type PeerCluster } from "./clusters-at.ts";
 import type { ReplicaConfig } from "./config.ts";
 import { leaveCluster } from "./leave-cluster.ts";
 import { LeftMark } from "./left-mark.ts";
+import type { Replica } from "./replica.ts";
 import { type ReplicaApi, ReplicaError } from "./replica-api.ts";
 import { listFrom } from "./setting-types.ts";
 
 const ASK_EVERY_MS = 1_000;
 const IDENTITY_MAX_MS = 2_000;
+const COMPARE_EVERY_MS = 5_000;
 /** A leader that can reach a new learner connects within a fraction of this time. */
 const CONTACT_MAX_MS = 5_000;
 /** A step waits for two committed configurations. */
@@ -26,7 +29,7 @@ interface Removed {
 }
 
 interface JoinerParts {
-  readonly api: ReplicaApi;
+  readonly api: ReplicaApi & Pick<Replica, "setOtherCluster">;
   readonly call: CallPeerPort;
   readonly config: Pick<ReplicaConfig, "dataDir" | "join" | "joinToken">;
   readonly files: FileSystem;
@@ -51,6 +54,7 @@ export class Joiner {
   #isJoining = false;
   /** When a leader first answered that this replica, which is still blank, is a learner. */
   #addedMs: number | undefined;
+  #nextCompareMs = 0;
   #isStopped = false;
   #cancel: () => void = () => {};
 
@@ -65,7 +69,7 @@ export class Joiner {
     // Replicas that start together don't ask at the same moment.
     const delayMs = ASK_EVERY_MS * (0.5 + this.#parts.random());
     this.#cancel = this.#parts.clock.after(delayMs, () => {
-      void this.#ask().then(() => {
+      void Promise.all([this.#ask(), this.#compareClusters()]).then(() => {
         if (!this.#isStopped) this.start();
       });
     });
@@ -81,20 +85,12 @@ export class Joiner {
    * would go on in the new, empty one, and lose their writes when the other returns (B3).
    */
   async refuseSecondCluster(newClusterId: bigint): Promise<void> {
-    await Promise.all(
-      this.#others().map(async (peerUrl) => {
-        const { getIdentity } = MembershipService.method;
-        const asked = this.#parts.call(peerUrl, getIdentity, {}, IDENTITY_MAX_MS);
-        const identity = await asked.catch(() => undefined);
-        if (identity === undefined || identity.removed) return;
-        const { clusterId } = identity;
-        if (clusterId === 0n || clusterId === newClusterId) return;
-        throw new ReplicaError(
-          "already-initialized",
-          `${peerUrl}, which this replica is to join, belongs to cluster ${formatId(clusterId)}: a bootstrap here would create a second, empty cluster. The replica joins that cluster by itself as soon as a majority of its voters is up. If their disks are lost for good, "rstore recover" makes a new cluster of what is left`,
-          { outcome: "not-applied" },
-        );
-      }),
+    const other = await this.#otherCluster(newClusterId);
+    if (other === undefined) return;
+    throw new ReplicaError(
+      "already-initialized",
+      `${other.peerUrl}, which this replica is to join, belongs to cluster ${formatId(other.clusterId)}: a bootstrap here would create a second, empty cluster. The replica joins that cluster by itself as soon as a majority of its voters is up. If their disks are lost for good, "rstore recover" makes a new cluster of what is left`,
+      { outcome: "not-applied" },
     );
   }
 
@@ -143,6 +139,36 @@ export class Joiner {
       this.#leaderPeerUrl = "";
       log.record("replica.join.waits", { peerUrl, why: whyNotJoined(error) });
     }
+  }
+
+  /**
+   * A restore or a bootstrap may have made a second cluster beside the one to join (B3). Only a lone voter compares: the
+   * `--join` of older members may name addresses that another store has taken over.
+   */
+  async #compareClusters(): Promise<void> {
+    const { api, clock } = this.#parts;
+    if (clock.nowMs() < this.#nextCompareMs) return;
+    this.#nextCompareMs = clock.nowMs() + COMPARE_EVERY_MS;
+    const isAlone = await this.#isOnlyVoter();
+    api.setOtherCluster(isAlone ? await this.#otherCluster(api.identity().clusterId) : undefined);
+  }
+
+  async #isOnlyVoter(): Promise<boolean> {
+    const { api, clock } = this.#parts;
+    const deadlineMs = clock.nowMs() + IDENTITY_MAX_MS;
+    try {
+      const { members } = await api.listMembers({ consistency: "serializable", minRevision: 0n, deadlineMs });
+      const voters = members.filter(({ kind }) => kind !== "learner");
+      return voters.length === 1 && voters[0]!.id === api.identity().memberId;
+    } catch {
+      // The replica is blank, removed or stopping.
+      return false;
+    }
+  }
+
+  async #otherCluster(ownClusterId: bigint): Promise<PeerCluster | undefined> {
+    const found = await clustersAt(this.#parts.call, this.#others(), IDENTITY_MAX_MS);
+    return found.find(({ clusterId }) => clusterId !== ownClusterId);
   }
 
   /**

@@ -11,6 +11,7 @@ const subjects: readonly RegExp[] = [
     new RegExp(`^the TLS certificate for ${port} `),
     new RegExp(`^the new TLS certificate for ${port} `),
   ]),
+  /^this replica is the only voter of its cluster/,
   /^(the disk is almost full|the store has reached its quota)/,
   /^(no leader is known|has not caught up|removed from the cluster|the store was lost|stopping)/,
 ];

@@ -1,3 +1,4 @@
+import { formatId } from "@rstore/proto/words/ids";
 import { type AccessState, REPLICA } from "../apply/access-state.ts";
 import type { TxnOperation, WriteOperation, WriteRefusal } from "../apply/operation.ts";
 import { isKnownToAll, neededVersion } from "../apply/operation-version.ts";
@@ -5,6 +6,7 @@ import { planTxn, type TxnPlan } from "../apply/txn.ts";
 import type { KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { Clock } from "./clock.ts";
+import type { PeerCluster } from "./clusters-at.ts";
 import type { ReplicaConfig } from "./config.ts";
 import type { DiskRefusals } from "./disk-refusals.ts";
 import type { DiskWatch } from "./disk-watch.ts";
@@ -58,6 +60,7 @@ export class Replica implements ReplicaApi, StateReads {
   readonly #parts: ReplicaParts;
   readonly #lifecycle: Lifecycle;
   readonly #longReads: LongReads;
+  #otherCluster: PeerCluster | undefined;
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
@@ -122,10 +125,22 @@ export class Replica implements ReplicaApi, StateReads {
     const { resetting } = this.#lifecycle;
     const isLeaking = !resetting && this.#lifecycle.directory.snapshots.storeLeaksPages;
     const leaks = isLeaking ? LEAKING_STORE : undefined;
-    const further = [refused, other, leaks, ...disk, this.#stalledDisk()].filter(
+    const further = [this.#secondCluster(), refused, other, leaks, ...disk, this.#stalledDisk()].filter(
       (problem) => problem !== undefined,
     );
     return [...this.#notServing(0), ...further, ...(this.#parts.hostProblems?.() ?? [])];
+  }
+
+  /** Notes a replica in `--join` that belongs to another cluster, or that there is none. */
+  setOtherCluster(other: PeerCluster | undefined): void {
+    this.#otherCluster = other;
+  }
+
+  /** The replica serves on, because its cluster may be the right one, as after a restore beside an old member. */
+  #secondCluster(): string | undefined {
+    if (this.#otherCluster === undefined) return undefined;
+    const { peerUrl, clusterId } = this.#otherCluster;
+    return `this replica is the only voter of its cluster, and ${peerUrl} in its --join belongs to cluster ${formatId(clusterId)}, so clients may write to either: see "Two clusters" in docs/guide/backup.md`;
   }
 
   /** Such a member answers, and stores and acknowledges nothing (B12). */

@@ -44,10 +44,8 @@ export async function restoreBackup(
   if (flags.revision !== undefined && flags.time !== undefined) {
     throw new CliError(exitCodes.usage, "give --revision or --time, not both");
   }
-  if (flags.ifNeeded === true && (await isMember(context, flags))) {
-    const message = "the data directory belongs to a member of a cluster already: nothing is restored";
-    return context.print({ restored: false }, () => message);
-  }
+  const needless = flags.ifNeeded === true ? await whyNeedless(context, flags) : undefined;
+  if (needless !== undefined) return context.print({ restored: false }, () => needless);
   const source = await openSource(context, place, flags);
   const progress = new ByteProgress(context.io, "restoring");
   try {
@@ -72,9 +70,21 @@ export async function restoreBackup(
   }
 }
 
-async function isMember({ io }: CommandContext, flags: RestoreFlags): Promise<boolean> {
-  const tool = new ReplicaTool(io, "belongs", replicaFlags(flags));
-  return (await tool.end<{ readonly isMember: boolean }>()).isMember;
+interface Belonging {
+  readonly isMember: boolean;
+  /** A member that the replica's setting `join` names, and its cluster. */
+  readonly joins?: { readonly peerUrl: string; readonly clusterId: string };
+}
+
+/** Undefined if a restore is needed. After the loss of one disk it would make a second cluster (B3). */
+async function whyNeedless({ io }: CommandContext, flags: RestoreFlags): Promise<string | undefined> {
+  const { isMember, joins } = await new ReplicaTool(io, "belongs", replicaFlags(flags)).end<Belonging>();
+  if (isMember) return "the data directory belongs to a member of a cluster already: nothing is restored";
+  if (joins === undefined) return undefined;
+  return [
+    `${joins.peerUrl}, which this replica is to join, belongs to cluster ${joins.clusterId}: nothing is restored`,
+    "with an empty data directory the replica joins that cluster. To replace the cluster by the backup, stop its replicas first",
+  ].join("\n");
 }
 
 async function openSource(context: CommandContext, place: string, flags: RestoreFlags): Promise<Source> {
