@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createAnchor, pathLengthOf } from "@rstore/proto/certificates/issue";
 import type { Certified } from "./next-certificate.ts";
-import { CLOCKS_DIFFER_MS, isIssuedBy } from "./store-certificates.ts";
+import { CLOCKS_DIFFER_MS, isIssuedBy, splitCertificates } from "./store-certificates.ts";
 
 /** An authority of the user's own can't issue certificates for a store. The message says what to change. */
 export class AuthorityError extends Error {}
@@ -26,7 +26,7 @@ export async function adoptAuthority(
   const key = keyFrom(given.key, new X509Certificate(authority));
   const endsMs = checkChain(chain, roots, nowMs);
   const [above, trusted] = [chain.join(""), roots.join("")];
-  const [anchor = ""] = split(present?.cert ?? "");
+  const [anchor = ""] = splitCertificates(present?.cert ?? "");
   if (present?.key === key && present.cert === anchor + above && present.ca === anchor + trusted)
     return present;
   // Members whose clocks are late accept it, too.
@@ -39,12 +39,12 @@ export async function adoptAuthority(
 
 /** Whether an authority of a store was made from one of the user's own. */
 export function isAdopted({ cert }: Certified): boolean {
-  return split(cert).length > 1;
+  return splitCertificates(cert).length > 1;
 }
 
 /** The certificate that members trust, and those that servers send after theirs, for clients that only know the root. */
 export function partsOf({ cert }: Certified): { readonly anchor: string; readonly sent: string } {
-  const [anchor = "", ...chain] = split(cert);
+  const [anchor = "", ...chain] = splitCertificates(cert);
   return { anchor, sent: chain.filter((one) => !isIssuedBy(one, one)).join("") };
 }
 
@@ -87,12 +87,8 @@ function keyFrom(pem: string, authority: X509Certificate): string {
 /** In the form that Node.js gives them, so that they can be compared. */
 function certificatesIn(pem: string, name: string): readonly string[] {
   try {
-    return split(pem).map((cert) => new X509Certificate(cert).toString());
+    return splitCertificates(pem).map((cert) => new X509Certificate(cert).toString());
   } catch {
     throw new AuthorityError(`${name} contains a damaged certificate`);
   }
-}
-
-function split(pem: string): readonly string[] {
-  return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g) ?? [];
 }

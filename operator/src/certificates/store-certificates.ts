@@ -64,6 +64,11 @@ export function isValidForHosts(cert: string, hosts: readonly string[]): boolean
   return names.length === hosts.length && hosts.every(isNamed);
 }
 
+/** The certificates of a PEM file, in their order. */
+export function splitCertificates(pem: string): readonly string[] {
+  return pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g) ?? [];
+}
+
 /** undefined: it is damaged. */
 export function parsed(cert: string): X509Certificate | undefined {
   try {

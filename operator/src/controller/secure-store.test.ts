@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
+import type { V1ConfigMap, V1Secret } from "../kube/objects.ts";
 import type { StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
 import { storeFrom } from "../platform/kubernetes/store.ts";
 import { secureStore } from "./secure-store.ts";
@@ -14,12 +15,12 @@ const resource: ReplicatedStore = {
   spec: { tls: { members: "Disabled", clients: "Required" } },
 };
 
-it("a store at rest gets deleted certificates back within five minutes, and costs no call before", async () => {
-  const client = new FakeKubeClient();
-  const store = storeFrom(resource);
+/** Returns a function that reconciles the certificates of a store at rest. */
+function restingStore(client: FakeKubeClient, of: ReplicatedStore) {
+  const store = storeFrom(of);
   const memory = new StoreMemories(() => {}).of(store);
-  const objects = { resource, pods: new Map() } as unknown as StoreObjects;
-  const secureAfter = (minutes: number) =>
+  const objects = { resource: of, pods: new Map() } as unknown as StoreObjects;
+  return (minutes: number) =>
     secureStore(
       {
         client,
@@ -30,6 +31,11 @@ it("a store at rest gets deleted certificates back within five minutes, and cost
       { objects, isResting: true, addressOf: () => ({ clientUrl: "", peerUrl: "" }), image: "rstore:0.2.0" },
       memory,
     );
+}
+
+it("a store at rest gets deleted certificates back within five minutes, and costs no call before", async () => {
+  const client = new FakeKubeClient();
+  const secureAfter = restingStore(client, resource);
   await secureAfter(0);
   const certificates = [...client.objects.keys()];
   expect(certificates).toContain("Secret shop/demo-server-tls");
@@ -38,4 +44,25 @@ it("a store at rest gets deleted certificates back within five minutes, and cost
   expect(client.objects.size).toBe(0);
   await secureAfter(5);
   expect([...client.objects.keys()]).toEqual(certificates);
+});
+
+it("clients of a store at rest get the authority of the user's own certificate within half a minute", async () => {
+  const client = new FakeKubeClient();
+  const giveNew = async (): Promise<string> => {
+    const other = new FakeKubeClient();
+    await restingStore(other, resource)(0);
+    const { data } = other.objects.get("Secret shop/demo-server-tls") as V1Secret;
+    client.objects.delete("Secret shop/mine");
+    const metadata = { name: "mine", namespace: "shop" };
+    await client.create({ apiVersion: "v1", kind: "Secret", metadata, data } as never);
+    return Buffer.from(data!["ca.crt"]!, "base64").toString();
+  };
+  const tls = { ...resource.spec?.tls, serverCertificate: { secretName: "mine" } };
+  const secureAfter = restingStore(client, { ...resource, spec: { tls } });
+  await giveNew();
+  await secureAfter(0);
+  const next = await giveNew();
+  await secureAfter(0.5);
+  const { data } = client.objects.get("ConfigMap shop/rstore-ca.demo.shop") as V1ConfigMap;
+  expect(data?.["ca.crt"]).toBe(next);
 });

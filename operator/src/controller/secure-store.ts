@@ -22,6 +22,8 @@ import type { StoreMemory } from "./store-memories.ts";
 
 /** Secrets are not watched. At rest they are read at this interval. */
 const checkEveryMs = 300_000;
+/** Replicas use a new certificate of the user's own within about a minute, and clients need its authority by then. */
+const checkGivenEveryMs = 30_000;
 
 const serverModes = { Disabled: "off", Optional: "optional", Required: "required" } as const;
 
@@ -52,7 +54,8 @@ export async function secureStore(
   const [clientTls, metricsTls] = [serverModes[modes.clients], serverModes[modes.metrics]];
   const next = { ...store, memberTls, clientTls, metricsTls };
   const isDeleted = objects.resource.metadata.deletionTimestamp !== undefined;
-  const isFresh = nowMs < memory.securedMs + checkEveryMs;
+  const isGiven = store.spec.tls.serverCertificate?.secretName !== undefined;
+  const isFresh = nowMs < memory.securedMs + (isGiven ? checkGivenEveryMs : checkEveryMs);
   if (isDeleted || (isResting && isFresh)) return { store: next, findings: [] };
   const parts = { client, store, nowMs, assertMayAct };
   // Without a certificate the operator can't ask the members, so it can't look after the store.

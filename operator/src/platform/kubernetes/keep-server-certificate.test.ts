@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { createAuthority, issueCertificate } from "@rstore/proto/certificates/issue";
 import { beforeEach, expect, it } from "vitest";
 import { FakeKubeClient } from "../../../testing/fake-kube-client.ts";
 import type { ReplicatedStoreSpec } from "../../api/v1alpha1/types.ts";
@@ -116,10 +117,11 @@ it("owns a ConfigMap that was restored with its namespace", async () => {
 it("publishes the authority of a Secret of the user's own, and writes no Secret", async () => {
   await keep();
   const { cert, key } = issued();
+  const theirs = authority()!;
   client.objects.clear();
-  await client.create(given({ "tls.crt": cert, "tls.key": key, "ca.crt": "theirs" }));
+  await client.create(given({ "tls.crt": cert, "tls.key": key, "ca.crt": theirs }));
   await keep({ secretName: "mine" });
-  expect(authority()).toBe("theirs");
+  expect(authority()).toBe(theirs);
   expect([...client.objects.keys()]).toEqual(["Secret shop/mine", published]);
 });
 
@@ -140,10 +142,45 @@ it("refuses a certificate of the user's own that replicas or clients would refus
   await client.create(given({ "tls.crt": cert, "tls.key": issued().key }));
   await expect(keep({ secretName: "mine" })).rejects.toThrow("does not belong to the first certificate");
   client.objects.delete("Secret shop/mine");
-  await client.create(given({ "tls.crt": cert, "tls.key": key }));
+  await client.create(given({ "tls.crt": cert, "tls.key": key, "ca.crt": authority()! }));
   await keep({ secretName: "mine" });
   await expect(keep({ secretName: "mine" }, 91)).rejects.toThrow("expired at");
   await expect(keep({ secretName: "mine" }, 0, "other")).rejects.toThrow("is not valid for other.shop");
+});
+
+const validity = { startsMs: startMs, endsMs: startMs + 90 * dayMs };
+const allHosts = ["demo.shop", "*.demo-peers.shop.svc"];
+
+/** Puts a certificate of a new authority into the user's Secret, and returns this authority. */
+async function give(hosts: readonly string[], trusted = (own: string) => own): Promise<string> {
+  const root = await createAuthority("company", validity);
+  const { cert, key } = await issueCertificate(root, { name: "demo", hosts, ...validity });
+  client.objects.delete("Secret shop/mine");
+  await client.create(given({ "tls.crt": cert, "tls.key": key, "ca.crt": trusted(root.cert) }));
+  return root.cert;
+}
+
+it("does not publish the authority of a certificate that lacks the host of a replica", async () => {
+  const pods = [0, 1, 2].map((slot) => `demo-${slot}.demo-peers.shop.svc`);
+  const old = await give(["demo.shop", ...pods]);
+  await keep({ secretName: "mine" });
+  await give(["demo.shop", ...pods.slice(0, 2)]);
+  await expect(keep({ secretName: "mine" })).rejects.toThrow(
+    "is not valid for demo-2.demo-peers.shop.svc, at which clients call a replica: add *.demo-peers.shop.svc",
+  );
+  expect(authority()).toBe(old);
+});
+
+it("refuses a certificate that clients can't verify by ca.crt, and accepts several authorities there", async () => {
+  const old = await give(allHosts);
+  await keep({ secretName: "mine" });
+  await give(allHosts, () => "");
+  await expect(keep({ secretName: "mine" })).rejects.toThrow("ca.crt is missing");
+  await give(allHosts, () => old);
+  await expect(keep({ secretName: "mine" })).rejects.toThrow("no authority in ca.crt has issued tls.crt");
+  const next = await give(allHosts, (own) => old + own);
+  await keep({ secretName: "mine" });
+  expect(authority()).toBe(old + next);
 });
 
 it("does without the right to read a Secret of the user's own, which the pods mount all the same", async () => {

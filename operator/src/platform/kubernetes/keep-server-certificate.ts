@@ -4,7 +4,7 @@ import { nextServerCertificate } from "../../certificates/next-certificate.ts";
 import { issueServer } from "../../certificates/store-certificates.ts";
 import { isKubeError } from "../../kube/kube-error.ts";
 import { type KeepParts, keep, keepAuthority, readGivenSecret } from "./keep-certificates.ts";
-import { names, serverHosts } from "./names.ts";
+import { memberUrls, names, serverHosts } from "./names.ts";
 import { publishAuthority } from "./publish-authority.ts";
 
 /** The Secret that the spec names can't be used. */
@@ -41,15 +41,20 @@ async function issuedAuthority(parts: KeepParts, added: readonly string[]): Prom
   return ca;
 }
 
-/** undefined: the Secret has none, or the operator may not read it. The pods mount it all the same. */
+/** undefined: the operator may not read the Secret. The pods mount it all the same. */
 async function givenAuthority(parts: KeepParts, name: string): Promise<string | undefined> {
   try {
     const given = await readGivenSecret(parts, name);
     if (typeof given === "string") throw new ServerCertificateError(given);
     const { store, nowMs } = parts;
-    const refusal = serverCertificateRefusal(given, { host: `${store.name}.${store.namespace}`, nowMs });
+    const host = `${store.name}.${store.namespace}`;
+    const replicaHosts = Array.from(
+      { length: store.spec.replicas },
+      (_, slot) => new URL(memberUrls(store, slot).clientUrl).hostname,
+    );
+    const refusal = serverCertificateRefusal(given, { host, replicaHosts, nowMs });
     if (refusal !== undefined) throw new ServerCertificateError(`in the Secret ${name}, ${refusal}`);
-    return given.ca === "" ? undefined : given.ca;
+    return given.ca;
   } catch (error) {
     if (isKubeError(error, "forbidden")) return undefined;
     throw error;
