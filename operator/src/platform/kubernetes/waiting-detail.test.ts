@@ -29,6 +29,19 @@ function podWith({ state, lastState, unscheduled, limits }: Waiting): V1Pod {
 const detailOf = (waiting: Waiting, claim?: V1PersistentVolumeClaim) =>
   replicaFromPod(podWith(waiting), claim).detail;
 
+it("says where the key goes when a restore asks for an option", () => {
+  const message = "rstore: a.backup is encrypted: give the key with --encryption-key-file";
+  const restore = {
+    name: "restore",
+    state: { waiting: { reason: "CrashLoopBackOff" } },
+    lastState: { terminated: { exitCode: 2, message } },
+  };
+  const pod = { ...podWith({}), status: { initContainerStatuses: [restore] } } as V1Pod;
+  expect(replicaFromPod(pod).detail).toMatch(
+    "set RSTORE_ENCRYPTION_KEY_FILE in the Secret that spec.restoreFrom.secretName names",
+  );
+});
+
 const backOff = { waiting: { reason: "CrashLoopBackOff", message: "back-off 10s restarting failed" } };
 
 describe("the message for a process that does not run", () => {

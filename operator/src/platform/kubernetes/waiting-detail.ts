@@ -66,13 +66,20 @@ function imageWords(pod: V1Pod): string {
 }
 
 function crashWords(pod: V1Pod): string | undefined {
-  const { state, lastState } = replicaStatus(pod) ?? {};
+  const { name, state, lastState } = replicaStatus(pod) ?? {};
   const ended = state?.terminated === undefined ? lastState : state;
   if (ended?.terminated === undefined) return undefined;
   if (isOutOfMemory(ended)) return memoryWords(pod);
   const { exitCode, message } = ended.terminated;
   const said = lastWords(message);
-  return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}`}`;
+  return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}${keyAdvice(said, name)}`}`;
+}
+
+/** `rstore` asks for an option, which a user can't give to the containers that write and restore backups. */
+function keyAdvice(said: string, container: string | undefined): string {
+  if (!said.includes("with --encryption-key-file")) return "";
+  const field = container === backupName ? "spec.backup" : "spec.restoreFrom";
+  return `. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that ${field}.secretName names`;
 }
 
 /** The last line of the log, as text or from JSON. Kubernetes keeps the end of the log of a failed container. */

@@ -167,6 +167,33 @@ it("says at once why the pod of a new backup can't run, and has patience once th
   expect((await keep({ backup }, 3, first.memory)).findings).toEqual([]);
 });
 
+it.each([10, 86_400])(
+  "says after a minute why the pod can't run any more, with a backup every %i seconds",
+  async (everySeconds) => {
+    const spec = { backup: { ...backup, everySeconds } };
+    const report = { newestTime: "2026-01-01T00:00:00.000Z" };
+    const said = "rstore: the backups are encrypted, and no key is given: give it with --encryption-key-file";
+    const lastState = { terminated: { exitCode: 2, message: said } };
+    const state = { waiting: { reason: "CrashLoopBackOff" } };
+    await runPod({ containerStatuses: [{ name: "backup", state, lastState }] });
+    const { memory, findings } = await keep(spec, 100, { sinceMs: startMs, report });
+    expect(findings).toEqual([]);
+    expect((await keep(spec, 159, memory)).findings).toEqual([]);
+    expect((await keep(spec, 160, memory)).findings).toMatchObject([
+      {
+        reason: "BackupLate",
+        message: `the last good backup is of ${report.newestTime}: its pod does not run: it ended with exit code 2: ${said}. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that spec.backup.secretName names`,
+      },
+    ]);
+    await answer(report);
+    expect((await keep(spec, 161, memory)).findings).toEqual([]);
+    server!.closeAllConnections();
+    await new Promise((resolve) => server!.close(resolve));
+    server = undefined;
+    expect((await keep(spec, 170, memory)).findings).toEqual([]);
+  },
+);
+
 it("says at once why the pod of a new backup does not start", async () => {
   await runPod({ podIP: undefined, containerStatuses: [{ name: "backup", state: { waiting: {} } }] });
   await client.create({

@@ -27,6 +27,9 @@ const CHECK_EVERY_MS = 300_000;
 /** `BackupLate` is reported after this time and two intervals without a backup. */
 const PATIENCE_MS = 900_000;
 
+/** `BackupLate` is also reported when the pod can't run for this time, which a move to another node may take. */
+const FAILURE_PATIENCE_MS = 60_000;
+
 /** What is known of the backups of a store between reconciles. Losing it does no harm. */
 export interface BackupMemory {
   /** Since when this operator has looked after them. */
@@ -39,6 +42,8 @@ export interface BackupMemory {
   refusal?: string | undefined;
   /** Why the pod can't run. Absent: it runs or is starting. */
   failure?: string | undefined;
+  /** Since when there has been a `failure` without a break. */
+  failingSinceMs?: number | undefined;
 }
 
 export interface BackupParts {
@@ -169,7 +174,7 @@ function refOf(store: Store, { apiVersion = "", kind = "" }: KubernetesObject) {
 
 /** Looks for the pod again when it does not answer. */
 async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
-  const { client, store } = parts;
+  const { client, store, nowMs } = parts;
   const known = memory.ip === undefined ? undefined : await askBackup(memory.ip);
   if (known === undefined) {
     const labelSelector = Object.entries(backupLabels(store))
@@ -188,6 +193,8 @@ async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
     memory.failure = undefined;
   }
   const report = known ?? (memory.ip === undefined ? undefined : await askBackup(memory.ip));
+  const isFailing = report === undefined && memory.failure !== undefined;
+  memory.failingSinceMs = isFailing ? (memory.failingSinceMs ?? nowMs) : undefined;
   const problem = memory.failure ?? "its pod does not answer";
   memory.report = report === undefined ? { ...memory.report, problem } : report;
 }
@@ -206,13 +213,15 @@ async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undef
 
 function findLate(
   { store, status, nowMs }: BackupParts,
-  { report, sinceMs, failure }: BackupMemory,
+  { report, sinceMs, failure, failingSinceMs }: BackupMemory,
 ): readonly Finding[] {
   const newest = report?.newestTime ?? status.current.backup?.newestTime;
   // A new backup that can't work has to be corrected by the person who has just asked for it.
   const isRefused = newest === undefined && failure !== undefined;
-  const patienceMs = isRefused ? 0 : PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
-  if (nowMs - (newest === undefined ? sinceMs : Date.parse(newest)) < patienceMs) return [];
+  const isDown = failingSinceMs !== undefined && nowMs - failingSinceMs >= FAILURE_PATIENCE_MS;
+  const patienceMs = PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
+  const isLate = nowMs - (newest === undefined ? sinceMs : Date.parse(newest)) >= patienceMs;
+  if (!isRefused && !isDown && !isLate) return [];
   const last = newest === undefined ? "there is no backup yet" : `the last good backup is of ${newest}`;
   return [trouble("BackupLate", report?.problem === undefined ? last : `${last}: ${report.problem}`)];
 }
