@@ -67,6 +67,21 @@ it("a call that gets a lock takes its key back from a call that arrived late", a
   expect(held!.modRevision).toBeGreaterThan(late.header!.revision);
 });
 
+it("an earlier call for an election does not bring its old value back", async () => {
+  const name = bytes("replaced");
+  const { leader } = await etcd.election.campaign({ name });
+  const lease = await grant();
+  const earlier = etcd.election.campaign({ name, lease, value: bytes("old") });
+  await until(async () => (await queueOf("replaced")).length === 2, "the call is in the queue");
+  const { key, createRevision: rev } = (await queueOf("replaced")).find((kv) => kv.lease === lease)!;
+  // The caller has gone on at another member.
+  await etcd.election.proclaim({ leader: { name, key, rev, lease }, value: bytes("new") });
+  await etcd.election.resign({ leader: leader! });
+  await earlier;
+  const { kv } = await etcd.election.leader({ name });
+  expect(Buffer.from(kv!.value).toString()).toBe("new");
+});
+
 it("a leader that proclaims without naming its lease still ends with the lease", async () => {
   const lease = await grant();
   const { leader } = await etcd.election.campaign({ name: bytes("election"), lease });

@@ -35,7 +35,6 @@ export interface Turn {
 
 /** A turn as one call holds it. Calls with the same lease share the turn, and the call that put its key last owns it. */
 interface Claim extends Turn {
-  readonly value: Uint8Array;
   /** The revision at which this call put the key. */
   readonly modRevision: bigint;
 }
@@ -67,7 +66,7 @@ export class Turns {
     const { callOptions } = context;
     const lease = given === 0n ? await this.#grant(callOptions()) : given;
     const key = Buffer.concat([prefixOf(name), Buffer.from(lease.toString(16))]);
-    const claim = await this.#enter({ name, key, lease, value }, callOptions());
+    const claim = await this.#enter({ name, key, lease }, value, callOptions());
     // A repeated call that has seen no older key must not delete the key: an earlier call may hold the lock.
     let mayWithdraw = claim.revision === claim.modRevision;
     try {
@@ -94,8 +93,8 @@ export class Turns {
   }
 
   /** Puts the key, which may already exist. */
-  async #enter(wanted: Omit<Claim, "revision" | "modRevision">, call: CallOptions): Promise<Claim> {
-    const { key, value, lease } = wanted;
+  async #enter(wanted: Omit<Turn, "revision">, value: Uint8Array, call: CallOptions): Promise<Claim> {
+    const { key, lease } = wanted;
     const put = { request: { case: "requestPut", value: { key, value, lease } } } as const;
     const request = create(TxnRequestSchema, {
       compare: [isCreatedAt(key, 0n)],
@@ -116,11 +115,18 @@ export class Turns {
     }
   }
 
-  /** Throws if the key is gone. Puts it again if a later call owns it, which would delete it when it is cancelled. */
-  async #confirm({ key, revision, modRevision, value, lease }: Claim, call: CallOptions): Promise<void> {
+  /**
+   * Throws if the key is gone. Puts it again if a later call owns it, which would delete it when it is cancelled. The key
+   * keeps its value, which may be newer than that of this call.
+   */
+  async #confirm({ key, revision, modRevision }: Claim, call: CallOptions): Promise<void> {
     const { kvs } = await this.#kv.range(create(RangeRequestSchema, { key }), call);
     if (kvs[0]?.modRevision === modRevision) return;
-    const { succeeded } = await this.#kv.txn(putIfCreatedAt(key, revision, value, lease), call);
+    const request = create(TxnRequestSchema, {
+      compare: [isCreatedAt(key, revision)],
+      success: [{ request: { case: "requestPut", value: { key, ignoreValue: true, ignoreLease: true } } }],
+    });
+    const { succeeded } = await this.#kv.txn(request, call);
     if (succeeded) return;
     throw new ReplicaError("lease-not-found", "the lease ended while its holder waited", {
       outcome: "not-applied",
