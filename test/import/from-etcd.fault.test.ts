@@ -137,6 +137,26 @@ describe(`an import from a running ${sourceName}`, () => {
     expect(await following.end()).toMatchObject({ code: 0, result: { written: 0 } });
   });
 
+  it("keeps the order in which callers wait for a lock or an election", async () => {
+    const range = { key: Buffer.from("queue/"), rangeEnd: Buffer.from("queue0") };
+    const order = async ({ kv }: EtcdApi): Promise<bigint[]> =>
+      (await kv.range(range)).kvs
+        .sort((a, b) => Number(a.createRevision - b.createRevision))
+        .map(({ lease }) => lease);
+    const enter = (ID: bigint) => from.put(`queue/${ID.toString(16)}`, "", ID);
+    for (const ID of [0xc0n, 0xa0n, 0xb0n]) {
+      await from.lease.leaseGrant({ ID, TTL: 3_600n });
+      await enter(ID);
+    }
+    expect(await run("--prefix", "queue/").end()).toMatchObject({ code: 0 });
+    expect(await order(to)).toEqual([0xc0n, 0xa0n, 0xb0n]);
+    // The holder unlocks and waits again, with the same key and value.
+    await from.kv.deleteRange({ key: Buffer.from("queue/c0") });
+    await enter(0xc0n);
+    expect(await run("--prefix", "queue/").end()).toMatchObject({ code: 0 });
+    expect(await order(to)).toEqual([0xa0n, 0xb0n, 0xc0n]);
+  });
+
   it("ends at a signal, also if nothing was written while it followed", async () => {
     const following = run("--follow");
     await following.tells("following etcd");

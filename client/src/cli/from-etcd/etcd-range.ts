@@ -20,6 +20,7 @@ export interface EtcdKey {
 }
 
 export interface StoredKey extends EtcdKey {
+  readonly createRevision: bigint;
   readonly modRevision: bigint;
 }
 
@@ -80,8 +81,8 @@ export class EtcdRange {
     }
   }
 
-  name({ key, value, lease, modRevision }: KeyValue): StoredKey {
-    return { key: key.subarray(this.prefix.length), value, lease, modRevision };
+  name({ key, value, lease, createRevision, modRevision }: KeyValue): StoredKey {
+    return { key: key.subarray(this.prefix.length), value, lease, createRevision, modRevision };
   }
 
   async #page(

@@ -104,6 +104,16 @@ test("without progress answers, a follower reports that its revision is compacte
   await expect(run).rejects.toBeInstanceOf(CompactedError);
 });
 
+test("a follower ends when a write fails, also if etcd changes nothing more", async () => {
+  const window = new PutWindow<Change>(() => Promise.reject(new Error("the store is full")));
+  await window.add(3, { key: Buffer.from("k"), value: Buffer.from("v"), lease: 0n, isDeleted: false });
+  const run = new Follower(silentEtcd(3n), window, 3n).run(
+    () => undefined,
+    () => false,
+  );
+  await expect(run).rejects.toThrow("the store is full");
+});
+
 test("a follower ends when etcd has gone back to an earlier revision", async () => {
   const run = followerOf(silentEtcd(2n), 40n).run(
     () => undefined,

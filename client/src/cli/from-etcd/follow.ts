@@ -74,7 +74,8 @@ export class Follower {
     // A failure ends the watch first, which may still add changes to the window.
     this.#skipQuietRevisions(until, ending.signal).catch((error: unknown) => ending.abort(error));
     try {
-      await this.#follow(until, () => ending.signal.aborted || isOver());
+      const hasFailed = (): boolean => ending.signal.aborted || this.#window.failedLine !== undefined;
+      await this.#follow(until, () => hasFailed() || isOver());
       ending.signal.throwIfAborted();
     } finally {
       ending.abort();

@@ -1,9 +1,10 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { clientOf, closedUrl, replica } from "../../testing/client-harness.ts";
 import { FakeEtcd } from "../../testing/fake-etcd.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
+import { LeaseCalls } from "../lease/lease-calls.ts";
 
 let from: FakeEtcd;
 let to: FakeReplica;
@@ -39,6 +40,11 @@ describe("keys with a lease in rstore", () => {
       stderr: expect.stringContaining("1 other deleted"),
     });
     expect(await contents()).toEqual({ a: "1", lock: "another program's" });
+  });
+
+  test("are named if they stay, since etcd may have revoked their lease after an earlier import", async () => {
+    const stderr = expect.stringMatching(/etcd does not have the key "lock", .*--delete-extra/);
+    expect(await run()).toMatchObject({ code: 0, stderr });
   });
 
   test("are deleted with --delete-extra", async () => {
@@ -97,6 +103,32 @@ test.each([[[]], [["--dry-run"]]])(
     expect(await run("--prefix", "b", ...flags)).toMatchObject({ code: 0, stderr });
   },
 );
+
+test("an import fails if a lease has ended in rstore after its keys were compared", async () => {
+  from.leases.add(7n);
+  from.put("a", "1", 7n);
+  const renewals = vi.spyOn(LeaseCalls.prototype, "keepAliveAll");
+  onTestFinished(() => renewals.mockRestore());
+  renewals.mockResolvedValueOnce([60_000n]).mockResolvedValue([0n]);
+  const stderr = expect.stringContaining("a lease expired in rstore but not in etcd");
+  expect(await run()).toMatchObject({ code: 1, stdout: "", stderr });
+});
+
+test("a dry run names values that a store with the default limit refuses", async () => {
+  from.put("fits", "x".repeat(1_500_000));
+  from.put("large", "x".repeat(1_600_000));
+  const stderr = expect.stringMatching(/etcd has the key "large", .*--request-max-bytes/);
+  expect(await run("--dry-run")).toMatchObject({ code: 0, stderr });
+});
+
+test("a write that rstore refuses is reported with the whole key", async () => {
+  from.put("app/a", "1");
+  to.hooks.batch = async ({ operations }) => {
+    if (operations.some(({ operation }) => operation.case === "put"))
+      throw new ConnectError("refused", Code.InvalidArgument);
+  };
+  expect((await run("--prefix", "app/")).stderr).toContain("key app/a: ");
+});
 
 test("a user who may not read all keys is told to import some", async () => {
   from.onRange = () => {

@@ -121,6 +121,7 @@ class EtcdImport {
       context.progress(`etcd has no keys${which}. Keys of its v2 API are separate, and can't be imported`);
     }
     if (options.dryRun) {
+      await this.#tellTooLarge();
       await context.print(
         { imported: 0, checked: keys },
         () => `can import ${numberText(keys)} ${plural(keys, "key")}`,
@@ -134,6 +135,11 @@ class EtcdImport {
     try {
       const revision = await this.#transfer();
       await leases.renewAll();
+      if (leases.takeLost()) {
+        const message =
+          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again";
+        throw new CliError(exitCodes.error, message);
+      }
       await this.#tellEnd(revision);
     } finally {
       ending.abort();
@@ -185,6 +191,16 @@ class EtcdImport {
       throw new CliError(exitCodes.usage, message);
     }
     return keys;
+  }
+
+  /** Only a warning, because the limit of the store is unknown here. */
+  async #tellTooLarge(): Promise<void> {
+    const { context, mirror } = this.#parts;
+    const tooLarge = await this.#atRevision((revision) => mirror.tooLarge(revision));
+    if (tooLarge.count === 0) return;
+    context.progress(
+      `etcd has ${keysText(tooLarge)}, too large for the default limit of rstore, 1.5 MiB: raise --request-max-bytes of the replicas before the import`,
+    );
   }
 
   /** Copies, follows and compares. Resolves to the revision of etcd that rstore has. */
@@ -285,13 +301,22 @@ class EtcdImport {
   }
 
   async #compare(revision: bigint): Promise<bigint> {
-    const { keys, different } = await this.#parts.mirror.compare(revision);
+    const { context, leases, mirror } = this.#parts;
+    // The comparison finds the keys of leases that were lost before it.
+    leases.takeLost();
+    const { keys, different, kept, queues } = await mirror.compare(revision);
     this.#total.keys = keys;
     if (different.count > 0) {
       const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again`;
       throw new CliError(exitCodes.error, message);
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
+    await mirror.reorder(queues);
+    if (kept.count > 0) {
+      context.progress(
+        `etcd does not have ${keysText(kept)}, nor the attached lease: written to rstore by other programs, or ended in etcd after it was copied. Such a key stays until its lease expires in rstore; if no program writes to rstore yet, an import with --delete-extra deletes it`,
+      );
+    }
     return revision;
   }
 

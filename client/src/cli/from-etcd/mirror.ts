@@ -5,12 +5,15 @@ import type { KeyValue } from "../../types.ts";
 import { PutWindow } from "../copy/put-window.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom } from "../exit-codes.ts";
-import type { EtcdKey, EtcdRange } from "./etcd-range.ts";
+import type { EtcdKey, EtcdRange, StoredKey } from "./etcd-range.ts";
 import type { LeaseCopies } from "./lease-copies.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
+import { QueueOrder } from "./queue-order.ts";
 
 /** Limit of rstore. */
 const keyMaxBytes = 1_024;
+/** The default of `--request-max-bytes`. */
+const putUsualMaxBytes = 1_536 * 1_024;
 const namedMax = 10;
 
 /** A write to rstore. */
@@ -32,6 +35,15 @@ export interface Counts {
   keys: number;
   written: number;
   deleted: number;
+}
+
+export interface Comparison {
+  /** Keys in etcd. */
+  readonly keys: number;
+  readonly different: KeyList;
+  /** Keys of rstore alone, whose lease etcd does not have. */
+  readonly kept: KeyList;
+  readonly queues: QueueOrder;
 }
 
 export interface MirrorOptions {
@@ -74,6 +86,16 @@ export class Mirror {
     return { keys, tooLong, extra };
   }
 
+  /** Finds keys that a store with the default limit refuses for the size of their values. */
+  async tooLarge(revision: bigint): Promise<KeyList> {
+    const { range, destination } = this.#options;
+    const found = new KeyList();
+    for await (const { key, value } of range.keys(revision, {})) {
+      if (destination.length + key.length + value.length > putUsualMaxBytes) found.add(range.prefix, key);
+    }
+    return found;
+  }
+
   /**
    * Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. A key stays if etcd does
    * not have its lease either: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
@@ -112,19 +134,30 @@ export class Mirror {
   }
 
   /** Finds keys that differ from etcd at a revision. Ignores keys of one side whose lease etcd does not have now. */
-  async compare(revision: bigint): Promise<{ keys: number; different: KeyList }> {
-    const different = new KeyList();
+  async compare(revision: bigint): Promise<Comparison> {
+    const { destination } = this.#options;
+    const [different, kept, queues] = [new KeyList(), new KeyList(), new QueueOrder()];
     const hasEnded = this.#endedLeases();
     let keys = 0;
     for await (const sides of this.#sides(revision, {})) {
       const { key, left, right } = sides;
-      if (isSame(sides)) keys++;
-      else if ((left !== undefined && right !== undefined) || !(await hasEnded(left ?? right))) {
+      if (isSame(sides)) {
+        keys++;
+        queues.add(left!, right!.createRevision);
+      } else if ((left !== undefined && right !== undefined) || !(await hasEnded(left ?? right))) {
         if (left !== undefined) keys++;
-        different.add(this.#options.destination, key);
-      }
+        different.add(destination, key);
+      } else if (left === undefined) kept.add(destination, key);
     }
-    return { keys, different };
+    return { keys, different, kept, queues };
+  }
+
+  /** Creates keys again, one at a time, so that each lock and election has the same holder and order as in etcd. */
+  async reorder(queues: QueueOrder): Promise<void> {
+    for (const key of queues.misplaced()) {
+      await this.#write({ ...key, isDeleted: true });
+      await this.#write({ ...key, isDeleted: false });
+    }
   }
 
   /** Finds keys that programs have changed in etcd after a revision. Ignores keys that ended with their leases. */
@@ -151,13 +184,13 @@ export class Mirror {
   #sides(
     revision: bigint,
     options: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
-  ): AsyncGenerator<Sides<EtcdKey, KeyValue>, void, undefined> {
+  ): AsyncGenerator<Sides<StoredKey, KeyValue>, void, undefined> {
     const { keysOnly = false } = options;
     return mergeSides(this.#options.range.keys(revision, options), this.#rstore.scan({ keysOnly }));
   }
 
   async #write({ key, value, lease, isDeleted }: Change): Promise<void> {
-    const { leases, patienceMs: timeoutMs } = this.#options;
+    const { range, leases, patienceMs: timeoutMs } = this.#options;
     try {
       // etcd has deleted the keys of an expired lease.
       const isGone = isDeleted || (lease !== 0n && !(await leases.ensure(lease)));
@@ -166,7 +199,7 @@ export class Mirror {
     } catch (error) {
       if (!(error instanceof RstoreError)) throw error;
       if (error.reason !== "lease-not-found") {
-        const message = `key ${printable(key, "utf8")}: ${error.message}`;
+        const message = `key ${printable(Buffer.concat([range.prefix, key]), "utf8")}: ${error.message}`;
         throw new CliError(exitCodeFrom(error), message, { cause: error });
       }
       leases.lose(lease);

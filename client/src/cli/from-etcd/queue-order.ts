@@ -1,0 +1,42 @@
+import { mapKeyFrom } from "../../bytes.ts";
+import type { StoredKey } from "./etcd-range.ts";
+
+interface Place {
+  readonly original: StoredKey;
+  /** The create revision of the copy in rstore. */
+  readonly copiedAt: bigint;
+}
+
+/**
+ * Finds keys of locks and elections that rstore has created in another order than etcd. The oldest key of a queue holds
+ * the lock. Clients of etcd name each key by the queue and the id of its lease, in hexadecimal or decimal digits.
+ */
+export class QueueOrder {
+  readonly #queues = new Map<string, Place[]>();
+
+  /** Ignores keys that belong to no queue. */
+  add(original: StoredKey, copiedAt: bigint): void {
+    const { key, lease } = original;
+    if (lease === 0n) return;
+    const name = Buffer.from(key).toString("latin1");
+    const id = [lease.toString(16), lease.toString(10)].find((digits) => name.endsWith(digits));
+    if (id === undefined) return;
+    const queue = mapKeyFrom(key.subarray(0, -id.length));
+    const places = this.#queues.get(queue) ?? [];
+    // A copy, because the key and the value are views of a whole page.
+    places.push({
+      original: { ...original, key: Uint8Array.from(key), value: Uint8Array.from(original.value) },
+      copiedAt,
+    });
+    this.#queues.set(queue, places);
+  }
+
+  /** Yields the keys that must be created again, in the order in which to create them. */
+  *misplaced(): Generator<StoredKey, void, undefined> {
+    for (const places of this.#queues.values()) {
+      places.sort((a, b) => Number(a.original.createRevision - b.original.createRevision));
+      const first = places.findIndex(({ copiedAt }, at) => at > 0 && copiedAt <= places[at - 1]!.copiedAt);
+      if (first > 0) for (const { original } of places.slice(first)) yield original;
+    }
+  }
+}
