@@ -122,6 +122,35 @@ describe("examples/chat", () => {
       await expect.poll(async () => (await conversation())?.unread ?? 0).toBe(0);
       expect(lee.problems).toEqual([]);
     });
+
+    it("works without crypto.randomUUID, which a page from another machine has only with HTTPS", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const pam = await ChatPage.open(browsers[0]!, url);
+      await pam.page.addInitScript("delete Crypto.prototype.randomUUID");
+      await pam.page.reload();
+      expect(pam.problems).toEqual([]);
+      await pam.signUp("pam");
+      const rex = await (await ChatPage.open(browsers[1]!, url)).signUp("rex");
+      await Promise.all([pam.writeTo("rex"), rex.writeTo("pam")]);
+      await pam.send("Hello");
+      await expect.poll(() => rex.texts()).toEqual(["Hello"]);
+    });
+
+    it("returns to the address of the page if the addresses of the servers are out of reach", async () => {
+      const { url } = await ChatServer.start(cluster());
+      // As through a forwarded port: the page has another address than the one that the server knows.
+      const sam = await (await ChatPage.open(browsers[0]!, url.replace("127.0.0.1", "localhost"))).signUp(
+        "sam",
+      );
+      await sam.page.route("http://127.0.0.1:*/**", (route) => route.abort());
+      const tom = await (await ChatPage.open(browsers[1]!, url)).signUp("tom");
+      await Promise.all([sam.writeTo("tom"), tom.writeTo("sam")]);
+      await tom.send("Hello");
+      await expect.poll(() => sam.texts()).toEqual(["Hello"]);
+      await sam.page.route("**/SendMessage", (route) => route.abort(), { times: 1 });
+      await sam.send("Hi");
+      await expect.poll(() => tom.texts()).toEqual(["Hello", "Hi"]);
+    });
   });
 
   describe("its API", () => {

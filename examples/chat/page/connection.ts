@@ -63,7 +63,8 @@ export class Connection {
         )) {
           hear();
           this.#onConnected(true);
-          this.#servers = changes.servers;
+          // Behind a forwarded port or a proxy, the address of the page may be the only one within reach.
+          this.#servers = [...new Set([...changes.servers, location.origin])];
           yield changes;
           this.#revision = changes.revision;
         }

@@ -18,7 +18,7 @@ export class Outbox {
   waiting: readonly OutgoingMessage[] = [];
   readonly #connection: Connection;
   readonly #onChange: () => void;
-  readonly #session = crypto.randomUUID();
+  readonly #session = randomUuid();
   #sequence = 0;
   #sent: Promise<void> = Promise.resolve();
 
@@ -54,4 +54,11 @@ export class Outbox {
       }
     }
   }
+}
+
+/** A page from another machine has `crypto.randomUUID` only with HTTPS. */
+function randomUuid(): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  const digits = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
