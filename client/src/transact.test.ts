@@ -38,3 +38,26 @@ test("a transaction that has no time for a second attempt says so", async () => 
     "had read, and its timeout of 5000 ms leaves no time for a second attempt.",
   );
 });
+
+test("a transaction fails if its function returns before a read that leads to its first write", async () => {
+  const answer = Promise.withResolvers<unknown>();
+  const store = { get: () => answer.promise } as unknown as Keyspace;
+  let late: Promise<void> | undefined;
+  const forgetful = (tx: Transaction): void => {
+    late = tx.get("stock").then(() => tx.put("stock", "2"));
+  };
+  const error = await failure(transact(store, forgetful, { timeoutMs: 600_000 }));
+  expect(error).toMatchObject({ reason: "invalid-argument", outcome: "not-applied" });
+  answer.resolve({ header: { revision: 1n } });
+  // The caller has the error. A second one would be an unhandled rejection.
+  await late;
+});
+
+test.each<[string, (tx: Transaction) => void]>([
+  ["put", (tx) => tx.put("stock", "2")],
+  ["putJson", (tx) => tx.putJson("stock", 2)],
+  ["delete", (tx) => tx.delete("stock")],
+])("%s throws after the function of its transaction has returned", async (_, write) => {
+  const tx = await transact({} as Keyspace, (given) => given, { timeoutMs: 600_000 });
+  expect(() => write(tx)).toThrow("this write is not part of the transaction");
+});

@@ -24,6 +24,8 @@ export class Transaction {
   #snapshot: Promise<bigint> | undefined;
   /** The number of reads in progress. */
   #reading = 0;
+  /** Whether the commit has begun. Later writes can't be part of it. */
+  #isClosed = false;
 
   /** @internal */
   constructor(store: Store, options: { readonly timeoutMs: number; readonly signal?: AbortSignal }) {
@@ -71,7 +73,7 @@ export class Transaction {
   put(key: BytesLike, value: BytesLike, options: { readonly lease?: LeaseLike } = {}): void {
     const own = ownBytes(key, "key");
     const put = { type: "put", key: own, value: ownBytes(value, "value"), ...options } as const;
-    this.#writes.set(mapKeyFrom(own), put);
+    this.#write(own, put);
   }
 
   putJson(key: BytesLike, value: unknown, options: { readonly lease?: LeaseLike } = {}): void {
@@ -83,7 +85,7 @@ export class Transaction {
 
   delete(key: BytesLike): void {
     const own = ownBytes(key, "key");
-    this.#writes.set(mapKeyFrom(own), { type: "delete", key: own });
+    this.#write(own, { type: "delete", key: own });
   }
 
   /**
@@ -91,17 +93,27 @@ export class Transaction {
    * because all reads used one revision.
    */
   async commit(): Promise<boolean> {
-    if (this.#writes.size === 0) return true;
     if (this.#reading > 0) {
-      // Such a write may contain the text of a promise, and the value that is being read would not be compared.
+      // A write may contain the text of a promise, or follow the read and come too late. The value would not be compared.
       const message =
         "a read of the transaction is not complete, so nothing was written: use `await tx.get(…)`";
       throw new RstoreError("invalid-argument", message);
     }
+    this.#isClosed = true;
+    if (this.#writes.size === 0) return true;
     const compares = [...this.#compares.values(), ...this.#ofPrefixes];
     const txn = { compares, success: [...this.#writes.values()] };
     const { succeeded } = await this.#store.txn(txn, this.#options);
     return succeeded;
+  }
+
+  #write(key: Uint8Array, operation: TxnOperation): void {
+    if (this.#isClosed) {
+      const message =
+        "this write is not part of the transaction, because its function has returned: await everything in that function";
+      throw new RstoreError("invalid-argument", message);
+    }
+    this.#writes.set(mapKeyFrom(key), operation);
   }
 
   #remember(key: BytesLike, keyValue: KeyValue | undefined): void {
