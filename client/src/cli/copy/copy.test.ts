@@ -96,6 +96,39 @@ describe("export and import", () => {
     expect((await rstore(from, ["export", file, "--resume"])).stderr).toContain("is complete already");
   });
 
+  test("--resume takes the options of the first attempt, also if that one wrote no file", async () => {
+    await fill(from);
+    const file = join(folder, "users.jsonl");
+    const resume = (...flags: string[]) => rstore(from, ["export", file, "--resume", ...flags]);
+    const whole = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
+    expect((await resume("--prefix", "users/")).code).toBe(0);
+    expect(readFileSync(file, "utf8")).toBe(whole);
+    expect((await resume("--prefix", "other/")).code).toBe(2);
+
+    writeFileSync(file, whole.slice(0, whole.indexOf("Grace")));
+    expect((await resume("--prefix", "")).code).toBe(2);
+    expect((await resume("--revision", "1")).code).toBe(2);
+    const revision = /"revision":(\d+)/.exec(whole)![1]!;
+    expect((await resume("--prefix", "users/", "--revision", revision)).code).toBe(0);
+    expect(readFileSync(file, "utf8")).toBe(whole);
+
+    rmSync(file);
+    expect((await resume()).stderr).toContain("no export to continue: starting a new one, of all keys");
+  });
+
+  test("--resume advises a new export if the revision of the file was compacted", async () => {
+    await fill(from);
+    const file = join(folder, "keys.jsonl");
+    writeFileSync(file, (await rstore(from, ["export"])).stdout.split("\n")[0]!.concat("\n"));
+    from.store.range = () => {
+      throw wireError(Reason.COMPACTED, Outcome.NOT_APPLIED);
+    };
+    expect(await rstore(from, ["export", file, "--resume"])).toMatchObject({
+      code: 4,
+      stderr: expect.stringContaining("delete it and start a new export"),
+    });
+  });
+
   test("an interrupted compressed export must start again", async () => {
     await fill(from);
     const file = join(folder, "keys.jsonl.gz");

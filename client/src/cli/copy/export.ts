@@ -32,6 +32,10 @@ export async function exportKeys(context: CommandContext, options: ExportOptions
     context.progress(`${options.file} is complete already, at revision ${before.head.revision}`);
     return;
   }
+  if (options.resume && before.state === "none") {
+    const keys = options.prefix === undefined ? "all keys" : "the prefix";
+    context.progress(`${options.file} has no export to continue: starting a new one, of ${keys}`);
+  }
   const run = (client: Client) => exportWith(client, context, options, before);
   await context.withClient(run, { isLong: !options.serializable });
 }
@@ -49,13 +53,19 @@ async function exportWith(
   const keys: KeySelection = { key: first, rangeEnd: prefixEnd(prefix) };
   const asked = begun?.head.revision ?? options.revision;
   // The first request fails early if something is wrong, and returns the newest revision.
-  const { revision, header } = await client.range({
-    ...keys,
-    limit: 1,
-    keysOnly: true,
-    consistency: serializable ? "serializable" : "linearizable",
-    ...(asked !== undefined && { revision: asked }),
-  });
+  const { revision, header } = await client
+    .range({
+      ...keys,
+      limit: 1,
+      keysOnly: true,
+      consistency: serializable ? "serializable" : "linearizable",
+      ...(asked !== undefined && { revision: asked }),
+    })
+    .catch((error: unknown) => {
+      if (begun === undefined || !(error instanceof RstoreError) || error.reason !== "compacted") throw error;
+      const message = `${file} can't be continued, because its revision ${asked} was compacted: delete it and start a new export`;
+      throw new CliError(exitCodeFrom(error), message, { cause: error });
+    });
   const head = { revision, clusterId: idText(header.clusterId), prefix };
   if (begun !== undefined && begun.head.clusterId !== head.clusterId) {
     const message = `${file} is an export of cluster ${begun.head.clusterId}, but this cluster is ${head.clusterId}`;
@@ -106,13 +116,16 @@ async function stateBefore({ file, resume, revision, prefix }: ExportOptions): P
   if (file === undefined || !canResume(file)) {
     throw new CliError(exitCodes.usage, "--resume needs the name of an uncompressed file");
   }
-  if (revision !== undefined || prefix !== undefined) {
-    throw new CliError(
-      exitCodes.usage,
-      "--resume uses the prefix and the revision of the file: leave out --prefix and --revision",
-    );
+  const before = await readExportFile(file);
+  if (before.state === "none") return before;
+  const { head } = before;
+  const isOtherPrefix = prefix !== undefined && Buffer.compare(prefix, head.prefix) !== 0;
+  if (isOtherPrefix || (revision ?? head.revision) !== head.revision) {
+    const option = isOtherPrefix ? "prefix" : "revision";
+    const message = `${file} is an export of another ${option}: leave out --${option} to continue it, or give another name`;
+    throw new CliError(exitCodes.usage, message);
   }
-  return readExportFile(file);
+  return before;
 }
 
 function lineOf(keyValue: KeyValue): string {
