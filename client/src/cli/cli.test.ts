@@ -135,6 +135,13 @@ describe("keys", () => {
     },
   );
 
+  test.each(["range --prefix -V", "elect a --value --version"])(
+    "the value of an option is not taken for --version: %s",
+    async (line) => {
+      expect(await rstore(at(...line.split(" ")))).toMatchObject({ code: 2, stdout: "" });
+    },
+  );
+
   test.each(["-V", "--version"])("a value %s does not end a put with code 0", async (word) => {
     expect(await rstore(at("put", "flags", word))).toMatchObject({
       code: 2,
