@@ -78,3 +78,20 @@ describe.each<[string, () => Promise<string>]>([
     );
   });
 });
+
+it.runIf("program" in etcd)("a deleted key beyond the limit is refused, with advice that works", async () => {
+  const url = await startEtcd();
+  const api = new EtcdApi(url);
+  const key = "k".repeat(1025);
+  await api.put(key, "long");
+  await api.kv.deleteRange({ key: Buffer.from(key) });
+  await api.put("short", "stays");
+  const { directory } = await clusterForTest(0);
+  const file = join(directory, "snapshot.db");
+  const restore = ["restore", file, "--data-dir", join(directory, "r1")];
+  await save(url, file);
+  expect((await rstore(undefined, restore)).stderr).toMatch(/has 1025 bytes.*etcdctl compact --physical/);
+  await api.kv.compact({ revision: await api.revision(), physical: true });
+  await save(url, file);
+  expect(await rstoreJson(undefined, restore)).toMatchObject({ keys: 1 });
+});

@@ -79,7 +79,7 @@ async function* partsOf(database: BboltFile): AsyncGenerator<RestorePart> {
     if (key.length > KEY_MAX_BYTES) {
       const name = Buffer.from(key.subarray(0, 40)).toString();
       throw new BackupError(
-        `the key "${name}…" has ${key.length} bytes, and rstore takes at most ${KEY_MAX_BYTES}`,
+        `the key "${name}…" has ${key.length} bytes, and rstore takes at most ${KEY_MAX_BYTES}. The history counts, too: delete the key in the etcd, run "etcdctl compact --physical" at its newest revision, and save a new snapshot`,
       );
     }
     const isDeleted = revision.length === DELETED_KEY_BYTES;
