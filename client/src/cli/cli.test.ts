@@ -43,14 +43,15 @@ describe("keys", () => {
     expect((await rstore(at("get", "--encoding", "base64", "AP8="))).stdout).toBe("wN4=\n");
   });
 
-  test("a missing value is an error; an empty value must be explicit", async () => {
-    for (const options of [{}, { stdin: "" }]) {
-      const missing = await rstore(at("put", "a"), options);
-      expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining("give a value") });
-    }
+  test("a missing value is an error on a terminal; empty input is stored as in 0.1.0, with a warning", async () => {
+    const missing = await rstore(at("put", "a"));
+    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining("give a value") });
     expect(fake.store.revision).toBe(1n);
-    expect(await rstore(at("put", "a", ""))).toMatchObject({ code: 0 });
-    expect(await rstore(at("put", "a", "-"), { stdin: "" })).toMatchObject({ code: 0 });
+    const piped = await rstore(at("put", "a"), { stdin: "" });
+    expect(piped).toMatchObject({ code: 0, stderr: expect.stringContaining("the value is empty") });
+    expect(await rstore(at("get", "a"))).toMatchObject({ code: 0, stdout: "" });
+    expect(await rstore(at("put", "a", ""))).toMatchObject({ code: 0, stderr: "" });
+    expect(await rstore(at("put", "a", "-"), { stdin: "" })).toMatchObject({ code: 0, stderr: "" });
   });
 
   test("words of other stores, and values that look like options, get a hint", async () => {

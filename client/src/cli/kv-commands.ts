@@ -93,7 +93,7 @@ ${example("rstore put greeting hello", "rstore put report - < report.pdf", "rsto
       if (flags.keepValue === true && valueText !== undefined) {
         throw new CliError(exitCodes.usage, "--keep-value takes no value");
       }
-      const value = flags.keepValue === true ? undefined : await valueFrom(io, valueText, encoding);
+      const value = flags.keepValue === true ? undefined : await valueFrom(context, valueText);
       const { revision, previous } = await context.withClient((client) => put(client, key, value, flags));
       await context.print(
         {
@@ -141,13 +141,19 @@ async function put(
   throw new CliError(exitCodes.notApplied, `${why}; nothing was changed`);
 }
 
-async function valueFrom(io: CliIo, text: string | undefined, encoding: Encoding): Promise<Uint8Array> {
-  if (text !== undefined && text !== "-") return decodeArgument(text, encoding);
-  const isMissing = text === undefined && io.stdin.isTTY === true;
-  const value = isMissing ? new Uint8Array(0) : await readInput(io);
-  if (value.length > 0 || text === "-") return value;
-  const advice = 'as an argument ("" for an empty one), or on standard input: rstore put KEY < file';
-  throw new CliError(exitCodes.usage, `give a value, ${advice}`);
+async function valueFrom(context: CommandContext, text: string | undefined): Promise<Uint8Array> {
+  const { io, options } = context;
+  if (text === "-") return readInput(io);
+  if (text !== undefined) return decodeArgument(text, options.encoding);
+  if (io.stdin.isTTY === true) {
+    const advice = 'as an argument ("" for an empty one), or on standard input: rstore put KEY < file';
+    throw new CliError(exitCodes.usage, `give a value, ${advice}`);
+  }
+  const value = await readInput(io);
+  // An empty variable in a script leads here by mistake. It is no error, because scripts for 0.1.0 pipe empty files.
+  if (value.length === 0)
+    context.progress('the value is empty, because standard input is: give "" or - if you mean that');
+  return value;
 }
 
 function addGet(program: Command, io: CliIo): void {
