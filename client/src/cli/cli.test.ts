@@ -368,6 +368,21 @@ describe("the cluster", () => {
     expect((await rstore(at("hash", "--only"))).stdout).toContain("0000000000000008");
   });
 
+  test("hash gives a slow member the whole timeout, and not the 2 s of status", async () => {
+    let timeoutMs = 0;
+    fake.hooks.maintenance = {
+      status: (_request, context) => {
+        timeoutMs = context.timeoutMs() ?? 0;
+        return { header: fake.header() };
+      },
+      hash: () => ({ header: fake.header(), hash: 7n }),
+    };
+    expect(await rstore(["--endpoints", fake.url, "--timeout", "60s", "hash", "--only"])).toMatchObject({
+      code: 0,
+    });
+    expect(timeoutMs).toBeGreaterThan(2_000);
+  });
+
   test("a hash of much data has more time than other requests, unless --timeout is given", async () => {
     const timeouts: number[] = [];
     fake.hooks.maintenance = {

@@ -325,7 +325,10 @@ function addHash(program: Command, io: CliIo): void {
     .action(async (flags: { readonly only?: boolean }, command: Command) => {
       const context = new CommandContext(io, command);
       const endpoints = await allEndpoints(context, flags.only === true);
-      const statuses = await eachStatus(context, endpoints);
+      // The result needs every member, so a slow one has the whole timeout.
+      const statuses = await Promise.all(
+        endpoints.map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }))),
+      );
       const revision = lowestRevision(statuses);
       const isDefault = command.getOptionValueSourceWithGlobals("timeout") === "default";
       const timeoutMs = isDefault ? hashTimeoutMs : context.options.timeout;
