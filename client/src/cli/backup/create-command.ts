@@ -21,7 +21,7 @@ import { FolderTarget } from "./targets/folder-target.ts";
 import { openTarget } from "./targets/open-target.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
-/** A list of a month of increments takes some hundred requests to S3. */
+/** The check is rare, because S3 needs hundreds of requests to list a month of increments. */
 const CHECK_EVERY_MS = 600_000;
 
 export interface CreateFlags {

@@ -43,7 +43,7 @@ export class Follower {
   #copyDueMs = 0;
   /** Set while a full copy is written. */
   #copying: Promise<void> | undefined;
-  /** Set from when a backup before the last one is missing until the next full copy. */
+  /** Whether a backup before the last one is missing. The next full copy ends that. */
   #hasGap = false;
   /** The state without keys and leases in the last backup. */
   #digest = "";
