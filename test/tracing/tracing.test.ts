@@ -157,7 +157,7 @@ describe("traces", { timeout: 90_000 }, () => {
     expect(sent.traceParent).toContain(traceIds[1]);
   });
 
-  it("leave out what the client does by itself, which would prolong the trace of an earlier call without end", async () => {
+  it("leave out background calls, which would keep the trace of an earlier call open", async () => {
     const cluster = await clusterForTest(1);
     await newestVersion(cluster);
     const names: string[] = [];

@@ -3,7 +3,7 @@ import type { Certified } from "./next-certificate.ts";
 import { isIssuedBy, parsed, splitCertificates } from "./store-certificates.ts";
 
 interface Demands {
-  /** Of the store's Service. */
+  /** The host name of the store's Service. */
   readonly host: string;
   /** A running replica refuses a new certificate that lacks its host. */
   readonly replicaHosts: readonly string[];

@@ -42,7 +42,7 @@ it("finds none if a person switches TLS off, or an admission webhook removes a f
   expect(lostFields({ managed: backup, variables: withTls, status })).toBeUndefined();
 });
 
-it("finds none if the loss changes nothing, as after the way back to 0.1.0 and a new upgrade", () => {
+it("reports no lost fields that have no effect, as after a downgrade to 0.1.0 and an upgrade", () => {
   const managed = { "f:tls": { "f:members": {}, "f:clients": {} }, "f:clusterVersionMax": {} };
   expect(lostFields({ managed })).toBeUndefined();
 });

@@ -74,7 +74,7 @@ it("an earlier call for an election does not bring its old value back", async ()
   const earlier = etcd.election.campaign({ name, lease, value: bytes("old") });
   await until(async () => (await queueOf("replaced")).length === 2, "the call is in the queue");
   const { key, createRevision: rev } = (await queueOf("replaced")).find((kv) => kv.lease === lease)!;
-  // The caller has gone on at another member.
+  // The caller has repeated its call at another member.
   await etcd.election.proclaim({ leader: { name, key, rev, lease }, value: bytes("new") });
   await etcd.election.resign({ leader: leader! });
   await earlier;

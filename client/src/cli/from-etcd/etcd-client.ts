@@ -98,7 +98,7 @@ export class EtcdClient {
     return createClient(Lease, this.#member.transport);
   }
 
-  /** The cluster of the first answer. */
+  /** The id of the etcd cluster that answered first. */
   get clusterId(): bigint | undefined {
     return this.#clusterId;
   }

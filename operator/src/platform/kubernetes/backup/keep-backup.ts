@@ -27,7 +27,7 @@ const CHECK_EVERY_MS = 300_000;
 /** `BackupLate` is reported after this time and two intervals without a backup. */
 const PATIENCE_MS = 900_000;
 
-/** `BackupLate` is also reported when the pod can't run for this time, which a move to another node may take. */
+/** `BackupLate` is also reported when the pod can't run for this time. A move to another node may take as long. */
 const FAILURE_PATIENCE_MS = 60_000;
 
 /** What is known of the backups of a store between reconciles. Losing it does no harm. */
