@@ -1,6 +1,7 @@
 import dns from "node:dns";
 import { networkInterfaces } from "node:os";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, test, vi } from "vitest";
 import { runCli } from "./testing/cli-run.ts";
 import { clientOf, ends, failure } from "./testing/client-harness.ts";
@@ -28,7 +29,7 @@ function resolveToBoth(): void {
   ends.push(() => spy.mockRestore());
 }
 
-describe.skipIf(!hasIPv6)("IPv6", () => {
+describe.skipIf(announced(!hasIPv6 && "this machine lacks the IPv6 address ::1"))("IPv6", () => {
   test("the command line accepts a literal address, including one that a member advertises", async () => {
     const fake = await replicaAt("::1");
     const { url } = fake;

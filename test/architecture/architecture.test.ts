@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { configSchema } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it } from "vitest";
 import { checkDeadFiles, checkDirections, checkLibraries } from "./check-imports.ts";
@@ -54,7 +55,7 @@ describe("architecture rules of the repository", () => {
     );
     expect(missing).toEqual([]);
   });
-  it.runIf(existsSync(join(repositoryRoot, ".git")))(
+  it.skipIf(announced(!existsSync(join(repositoryRoot, ".git")) && "they need a clone with Git"))(
     "Git for Windows checks out files with their own line ends",
     () => {
       const files = execFileSync("git", ["ls-files", "--eol"], { cwd: repositoryRoot, encoding: "utf8" });

@@ -88,7 +88,12 @@ const marks: readonly {
   {
     where: "code",
     mark: /\b(?:it|test|describe|suite)(?:\.\w+)*\.(?:skip|only|todo|fails)\b/g,
-    instead: "every test runs; where it cannot, use skipIf with a reason that is printed",
+    instead: "every test runs; where it cannot, use skipIf(announced(REASON))",
+  },
+  {
+    where: "code",
+    mark: /\.(?:runIf\(|skipIf\((?!\s*announced\())/g,
+    instead: "use skipIf(announced(REASON)), which prints why the test is skipped",
   },
 ];
 

@@ -229,12 +229,14 @@ describe("text", () => {
     'describe.only("x", f);',
     'it.concurrent.skip("x", f);',
     'test.todo("x");',
+    'it.skipIf(!root)("x", f);',
+    'describe.runIf(root)("x", f);',
   ])("refused: %s", (text) => {
     expect(broken(checkMarks, "replica/src/a.test.ts", text)).toEqual(["replica/src/a.test.ts:1"]);
   });
 
-  it("allows skipIf, and the word in a string", () => {
-    expect(broken(checkMarks, "a.test.ts", `it.skipIf(!root)("${todo}", f);`)).toEqual([]);
+  it("allows a skip that prints its reason, and the word in a string", () => {
+    expect(broken(checkMarks, "a.test.ts", `it.skipIf(announced(reason))("${todo}", f);`)).toEqual([]);
   });
 });
 

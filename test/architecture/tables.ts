@@ -403,6 +403,7 @@ export const folders: readonly Folder[] = [
       "operator/testing",
       "proto/src",
       "proto/testing/seeded-random.ts",
+      "proto/testing/skips.ts",
       "proto/testing/test-authority.ts",
       "replica/src",
     ],

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Maintenance } from "@rstore/proto/etcd/rpc";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -11,7 +12,7 @@ import { EtcdApi, EtcdServer } from "../import/etcd-server.ts";
 import { rstore, rstoreJson } from "./commands.ts";
 
 const etcd = findEtcd();
-if ("missing" in etcd) console.warn(`${etcd.missing}: ONLY SNAPSHOTS OF RSTORE ARE RESTORED`);
+const missing = "missing" in etcd && etcd.missing;
 
 async function startEtcd(): Promise<string> {
   const server = await EtcdServer.start((etcd as { program: string }).program);
@@ -79,19 +80,22 @@ describe.each<[string, () => Promise<string>]>([
   });
 });
 
-it.runIf("program" in etcd)("a deleted key beyond the limit is refused, with advice that works", async () => {
-  const url = await startEtcd();
-  const api = new EtcdApi(url);
-  const key = "k".repeat(1025);
-  await api.put(key, "long");
-  await api.kv.deleteRange({ key: Buffer.from(key) });
-  await api.put("short", "stays");
-  const { directory } = await clusterForTest(0);
-  const file = join(directory, "snapshot.db");
-  const restore = ["restore", file, "--data-dir", join(directory, "r1")];
-  await save(url, file);
-  expect((await rstore(undefined, restore)).stderr).toMatch(/has 1025 bytes.*etcdctl compact --physical/);
-  await api.kv.compact({ revision: await api.revision(), physical: true });
-  await save(url, file);
-  expect(await rstoreJson(undefined, restore)).toMatchObject({ keys: 1 });
-});
+it.skipIf(announced(missing))(
+  "a deleted key beyond the limit is refused, with advice that works",
+  async () => {
+    const url = await startEtcd();
+    const api = new EtcdApi(url);
+    const key = "k".repeat(1025);
+    await api.put(key, "long");
+    await api.kv.deleteRange({ key: Buffer.from(key) });
+    await api.put("short", "stays");
+    const { directory } = await clusterForTest(0);
+    const file = join(directory, "snapshot.db");
+    const restore = ["restore", file, "--data-dir", join(directory, "r1")];
+    await save(url, file);
+    expect((await rstore(undefined, restore)).stderr).toMatch(/has 1025 bytes.*etcdctl compact --physical/);
+    await api.kv.compact({ revision: await api.revision(), physical: true });
+    await save(url, file);
+    expect(await rstoreJson(undefined, restore)).toMatchObject({ keys: 1 });
+  },
+);

@@ -1,12 +1,13 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
+import { announced } from "@rstore/proto/testing/skips";
 import { build } from "esbuild";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { browserOptions } from "../../client/scripts/bundle-options.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { chromiumPath, launchBrowser } from "../console/browser.ts";
+import { launchBrowser, missingChromium } from "../console/browser.ts";
 import { newestVersion } from "./newest-version.ts";
 
 type Library = typeof import("@rstore/client/browser");
@@ -31,7 +32,7 @@ async function servePage(): Promise<{ readonly url: string; readonly close: () =
   return { url, close: () => server.close() };
 }
 
-describe.skipIf(chromiumPath === undefined)("the client in Chromium", () => {
+describe.skipIf(announced(missingChromium))("the client in Chromium", () => {
   const cluster = useCluster(3, { settings: { allowedOrigins: "*" } });
   const closed = useCluster(1);
   let browser: Browser;

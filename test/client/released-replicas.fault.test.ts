@@ -1,13 +1,15 @@
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
-import { checkOutReleased } from "../cluster/released.ts";
+import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { replicaBinary } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const released = checkOutReleased();
+const missing = released === undefined && missingHistory;
 
-describe.skipIf(released === undefined)("the client with replicas of version 0.1.0", () => {
+describe.skipIf(announced(missing))("the client with replicas of version 0.1.0", () => {
   it("supports their features, reports the missing ones, and supports all features after an update", async () => {
     const binary = join(released ?? "", "replica", "bin", "rstore-replica.js");
     const cluster = await clusterForTest(1, { binary });

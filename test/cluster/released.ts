@@ -9,6 +9,8 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 /** The commit of version 0.1.0. Current replicas must work with its data, programs and replicas. */
 const released = "10ab2d8f8748b3b80396307bc6307dacfebe6fd3";
 
+export const missingHistory = "this checkout lacks the commit of version 0.1.0 (git fetch --unshallow)";
+
 /**
  * Returns a folder with the sources of the release. It uses the installed packages of this checkout, except for the
  * project's own. Undefined if this checkout has no history.

@@ -1,17 +1,16 @@
+import { announced } from "@rstore/proto/testing/skips";
 import type { ConsoleState } from "@rstore/replica/internal/console/console-state";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { chromiumPath, launchBrowser } from "./browser.ts";
+import { launchBrowser, missingChromium } from "./browser.ts";
 import { faintTexts } from "./text-contrast.ts";
-
-if (chromiumPath === undefined) console.warn("SKIPPED: the console in a browser; there is no Chromium here");
 
 const patience = { timeoutMs: 40_000 };
 
-describe.skipIf(chromiumPath === undefined)("the console in a browser", { timeout: 120_000 }, () => {
+describe.skipIf(announced(missingChromium))("the console in a browser", { timeout: 120_000 }, () => {
   const cluster = useCluster(3);
   let browser: Browser;
   beforeAll(async () => {

@@ -5,6 +5,7 @@ import type {
   TxnResponse,
   WatchResponse,
 } from "@rstore/proto/etcd/rpc";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { sample } from "../cluster/sample.ts";
 import type { Call } from "./calls.ts";
@@ -15,7 +16,7 @@ import { type ComparisonOptions, compareOnce, runComparison } from "./run-compar
 import { bootEtcd, bootRstore } from "./servers.ts";
 
 const found = findEtcd();
-if ("missing" in found) console.warn(`NO ANSWER IS COMPARED WITH ETCD'S: ${found.missing}`);
+const missing = "missing" in found && found.missing;
 const program = "program" in found ? found.program : "";
 
 const options: ComparisonOptions = {
@@ -41,7 +42,7 @@ const tampered: Readonly<Record<string, (answer: never) => void>> = {
   },
 };
 
-describe.skipIf("missing" in found)("the etcd API of rstore", { timeout: 600_000 }, () => {
+describe.skipIf(announced(missing))("the etcd API of rstore", { timeout: 600_000 }, () => {
   it("answers as etcd does, on each of three replicas", async () => {
     const { agreed, findings } = await runComparison({
       ...options,
@@ -85,7 +86,7 @@ describe.skipIf("missing" in found)("the etcd API of rstore", { timeout: 600_000
   });
 });
 
-describe.skipIf("missing" in found)("the comparison with etcd", { timeout: 600_000 }, () => {
+describe.skipIf(announced(missing))("the comparison with etcd", { timeout: 600_000 }, () => {
   it("finds no difference between two etcds", async () => {
     const { agreed, findings } = await runComparison(options);
     expect(findings.map(describeFinding)).toEqual([]);

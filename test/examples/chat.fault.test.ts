@@ -1,23 +1,20 @@
 import { Code, type ConnectError, createClient, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
+import { announced } from "@rstore/proto/testing/skips";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { ChatService } from "../../examples/chat/gen/chat/v1/chat_pb.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { chromiumPath, launchBrowser } from "../console/browser.ts";
+import { launchBrowser, missingChromium } from "../console/browser.ts";
 import { faintTexts } from "../console/text-contrast.ts";
 import { ChatPage, password } from "./chat-page.ts";
 import { ChatServer } from "./chat-server.ts";
 
-if (chromiumPath === undefined) {
-  console.warn("SKIPPED: THE PAGE OF examples/chat; there is no Chromium here: apt-get install chromium");
-}
-
 describe("examples/chat", () => {
   const cluster = useCluster(3);
 
-  describe.skipIf(chromiumPath === undefined)("in two browsers", () => {
+  describe.skipIf(announced(missingChromium))("in two browsers", () => {
     let browsers: Browser[];
     beforeAll(async () => {
       browsers = await Promise.all([launchBrowser(), launchBrowser()]);

@@ -3,11 +3,11 @@ import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { cleanEnvironment, replicaBinary } from "../cluster/replica-process.ts";
-import { findProgram } from "../etcd/clients/install-programs.ts";
 import { Program } from "../etcd/clients/run-program.ts";
 import { Network, whyNoNamespaces } from "../namespaces/network.ts";
 
@@ -16,10 +16,7 @@ const commandLine = fileURLToPath(new URL("../../client/bin/rstore.js", import.m
 const { version } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8"));
 const run = promisify(execFile);
 
-const advice = "EXAMPLES/COMPOSE IS NOT TESTED (micromamba create -p FOLDER -c conda-forge docker-compose)";
-const compose = await findProgram("docker-compose", advice);
-const noNamespaces = whyNoNamespaces();
-if (noNamespaces !== undefined) console.warn(`EXAMPLES/COMPOSE IS NOT STARTED: ${noNamespaces}`);
+const compose = findProgram("docker-compose");
 
 interface Service {
   readonly image: string;
@@ -37,7 +34,7 @@ function readServices(): Readonly<Record<string, Service>> {
 }
 
 /** Without a Docker engine, each service is a process in a network namespace of its own. */
-describe.skipIf(compose === undefined || noNamespaces !== undefined)("examples/compose", () => {
+describe.skipIf(announced(missingProgram("docker-compose") ?? whyNoNamespaces()))("examples/compose", () => {
   let services: Readonly<Record<string, Service>>;
   let network: Network;
   let directory: string;

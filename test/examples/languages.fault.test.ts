@@ -3,16 +3,17 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
 import { beforeAll, describe, expect, it } from "vitest";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { buildMaxMs, findProgram, installPython, programOf } from "../etcd/clients/install-programs.ts";
+import { buildMaxMs, installPython, programOf } from "../etcd/clients/install-programs.ts";
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-const go = await findProgram("go", "EXAMPLES/LANGUAGES/GO-ETCD.MD IS NOT TESTED");
-const python = await findProgram("python3", "THE PYTHON PAGES OF EXAMPLES/LANGUAGES ARE NOT TESTED");
+const go = findProgram("go");
+const python = findProgram("python3");
 
 /** The blocks of a page in a language. */
 function blocksOf(page: string, language: string): string[] {
@@ -74,7 +75,7 @@ describe("examples/languages", () => {
     if (!first.isRunning) await first.start();
   }
 
-  describe.skipIf(python === undefined)("in Python", () => {
+  describe.skipIf(announced(missingProgram("python3")))("in Python", () => {
     let directory: string;
     let interpreter: string;
     beforeAll(async () => {
@@ -110,7 +111,7 @@ describe("examples/languages", () => {
       expectDocumentedOutput("python-etcd.md", "python", (program) => start(chooseFirst + program)));
   });
 
-  it.skipIf(go === undefined)(
+  it.skipIf(announced(missingProgram("go")))(
     "go-etcd.md prints what it says",
     async () => {
       const directory = scratchDirectory("go-page");

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Gate } from "../client/gate.ts";
 import { newestVersion } from "../client/newest-version.ts";
@@ -12,7 +13,7 @@ import { EtcdApi, EtcdServer } from "./etcd-server.ts";
 import { ImportRun } from "./import-run.ts";
 
 const etcd = findEtcd();
-if ("missing" in etcd) console.warn(`${etcd.missing}: IMPORTS ARE TESTED FROM RSTORE, NOT FROM A REAL ETCD`);
+const missing = "missing" in etcd && etcd.missing;
 
 interface Source {
   readonly url: string;
@@ -212,7 +213,7 @@ describe(`an import from a running ${sourceName}`, () => {
   });
 });
 
-describe.runIf("program" in etcd)("an import from an etcd with TLS and users", () => {
+describe.skipIf(announced(missing))("an import from an etcd with TLS and users", () => {
   it("takes the files and the password that etcdctl takes", async () => {
     const folder = scratchDirectory("tls");
     const [key, cert] = [join(folder, "key"), join(folder, "cert")];

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { delimiter, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { watchProcess } from "../cluster/reaper.ts";
@@ -26,10 +27,8 @@ const etcd = findEtcd();
 const program = "program" in etcd ? etcd.program : "";
 const path = [`${checkout}node_modules/.bin`, dirname(program), process.env.PATH].join(delimiter);
 const hasEtcdctl = spawnSync("etcdctl", ["version"], { env: { PATH: path } }).status === 0;
-if ("missing" in etcd || !hasEtcdctl)
-  console.warn("etcd or etcdctl was not found: THE COMMANDS OF docs/guide/etcd.md ARE NOT TESTED");
 
-test.runIf(hasEtcdctl && program !== "")(
+test.skipIf(announced("missing" in etcd ? etcd.missing : !hasEtcdctl && missingProgram("etcdctl")))(
   "the commands of docs/guide/etcd.md start a store, use it and move an etcd to it",
   async () => {
     const folder = await LocalFolder.make();

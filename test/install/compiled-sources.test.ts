@@ -1,6 +1,7 @@
 import { type ExecFileException, execFile } from "node:child_process";
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
@@ -71,7 +72,7 @@ describe("a checkout's command line", () => {
     expect(await rstore("--help")).toContain(description);
   });
 
-  it.skipIf(whyNoNamespaces() !== undefined)(
+  it.skipIf(announced(whyNoNamespaces()))(
     "works on a read-only disk, with and without a bundle",
     async () => {
       const mount = 'mount --bind "$0" "$0" && mount -o remount,ro,bind "$0" && exec "$@"';

@@ -3,6 +3,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
@@ -12,10 +13,12 @@ const checkout = fileURLToPath(new URL("../..", import.meta.url));
 /** npm installs all build dependencies into its own clone. */
 const installTimeoutMs = 900_000;
 
+const missing = !existsSync(join(checkout, ".git")) && "they need a clone with Git";
+
 /**
  * Installs the last commit of this checkout. The features of the package are tested in client/scripts/build.test.ts.
  */
-describe.runIf(existsSync(join(checkout, ".git")))("npm install of the repository's address", () => {
+describe.skipIf(announced(missing))("npm install of the repository's address", () => {
   let project: string;
   const run = (file: string, ...args: readonly string[]) =>
     exec(file, [...args], { cwd: project, env: cleanEnvironment() });

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { whyNoNamespaces } from "../namespaces/network.ts";
@@ -135,7 +136,7 @@ describe("rstore local up", { timeout: 180_000 }, () => {
     rmSync(folder().data);
   });
 
-  it.skipIf(whyNoNamespaces() !== undefined).each([
+  it.skipIf(announced(whyNoNamespaces())).each([
     ["full", "cat /dev/zero > fill 2> /dev/null", "has no room left on its disk: free some space, or choose"],
     ["read-only", "mount -o remount,ro .", "is not writable: check its owner and its mount, or choose"],
   ])("a folder on a %s disk is refused", async (_what, prepare, message) => {

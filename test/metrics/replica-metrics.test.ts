@@ -8,6 +8,7 @@ import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { formatId } from "@rstore/proto/words/ids";
 import { replicaDefinitions } from "@rstore/replica/internal/metrics/definitions";
 import { messageKinds, peerStreams } from "@rstore/replica/internal/metrics/traffic";
@@ -239,11 +240,7 @@ describe("the metrics of three replicas after writes, an election and a snapshot
     await cluster().leader();
   });
 
-  it("are valid according to Prometheus' own rules", ({ skip }) => {
-    if (!hasPromtool()) {
-      console.warn("promtool is not installed: the names were not checked by it");
-      skip();
-    }
+  it.skipIf(announced(missingProgram("promtool")))("are valid according to Prometheus' own rules", () => {
     for (const page of pages) expect(promtoolFindings(page.text)).toBe("");
   });
 
@@ -278,15 +275,6 @@ function ownValues(page: Exposition): Set<string> {
   const own = ["rstore_replica_info", "rstore_build_info"].map((name) => page.of(name));
   for (const samples of own) expect(samples).toHaveLength(1);
   return new Set(own.flatMap(([sample]) => Object.values(sample!.labels)));
-}
-
-function hasPromtool(): boolean {
-  try {
-    execFileSync("promtool", ["--version"], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function promtoolFindings(text: string): string {

@@ -1,13 +1,11 @@
 import { ruleGroups } from "@rstore/charts/render/rules";
-import { promtool, promtoolMissing } from "@rstore/charts/testing/promtool";
+import { promtool } from "@rstore/charts/testing/promtool";
 import { realTiming } from "@rstore/charts/timing";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { chartFolder, helm, renderChart } from "../kubernetes/chart.ts";
 import { shippedDashboards } from "./panel-queries.ts";
-
-const missing = promtoolMissing();
-if (missing !== undefined) console.warn(missing);
 
 const release = { name: "rstore", namespace: "chart" };
 
@@ -108,7 +106,7 @@ describe("the chart's monitoring", () => {
     expect(off).not.toMatch(/kind: (?:PodMonitor|PrometheusRule|ConfigMap)/);
   });
 
-  it.skipIf(missing !== undefined)("contains rules that promtool accepts", async () => {
+  it.skipIf(announced(missingProgram("promtool")))("contains rules that promtool accepts", async () => {
     const groups = await groupsWith({ labels: { team: "blue" } });
     const { ok, output } = await promtool(["check", "rules", "rules.yaml"], { "rules.yaml": { groups } });
     expect(output).toContain("SUCCESS");

@@ -36,7 +36,7 @@ export async function freezeMissing(): Promise<string | undefined> {
     await disk.freeze().finally(() => disk.remove());
     return undefined;
   } catch {
-    return "A FROZEN DISK IS NOT TRIED: it needs root, mkfs.ext4, a loop device and fsfreeze";
+    return "a disk that fills or freezes needs root, mkfs.ext4, a loop device and fsfreeze";
   }
 }
 

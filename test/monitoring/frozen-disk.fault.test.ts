@@ -1,16 +1,16 @@
 import { join } from "node:path";
 import { rulesFile } from "@rstore/charts/render/rules";
 import { fasterTiming } from "@rstore/charts/timing";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { FreezableDisk, freezeMissing } from "./freezable-disk.ts";
 import { Load } from "./load.ts";
-import { Prometheus, prometheusMissing } from "./prometheus.ts";
+import { Prometheus } from "./prometheus.ts";
 
-const missing = prometheusMissing() ?? (await freezeMissing());
-if (missing !== undefined) console.warn(missing);
+const missing = missingProgram("prometheus") ?? (await freezeMissing());
 
 const namespace = "frozen";
 const patience = { timeoutMs: 60_000, intervalMs: 250 };
@@ -21,7 +21,7 @@ function targetOf({ name, metricsPort }: ReplicaProcess): object {
   return { targets: [`127.0.0.1:${metricsPort}`], labels };
 }
 
-describe.skipIf(missing !== undefined)("a leader whose disk hangs", { timeout: 240_000 }, () => {
+describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_000 }, () => {
   it("transfers leadership, raises RstoreDiskStalled, exits with code 75, and recovers (B12)", async () => {
     const cluster = await clusterForTest(0);
     const disk = new FreezableDisk();

@@ -1,3 +1,4 @@
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { kvAt } from "../cluster/services.ts";
@@ -6,10 +7,8 @@ import { World } from "../kubernetes/world.ts";
 import { fillQuota } from "./fill-quota.ts";
 import { Load } from "./load.ts";
 import { MonitoredStore, patienceMs, storeSpec } from "./monitored-store.ts";
-import { prometheusMissing } from "./prometheus.ts";
 
-const missing = prometheusMissing();
-if (missing !== undefined) console.warn(missing);
+const missing = missingProgram("prometheus");
 
 /** Panels for problems and changes. They are empty in a healthy store, and must have had data after all faults. */
 const emptyInHealth = new Set([
@@ -38,7 +37,7 @@ const emptyHere = new Set([
 const inTrouble = ["RstoreNoLeader", "RstoreOneLossFromOutage", "RstoreReplicaDown"];
 
 /** The order matters, because each test needs a healthy store and restores it. */
-describe.skipIf(missing !== undefined)("a real Prometheus over a real store", { timeout: 150_000 }, () => {
+describe.skipIf(announced(missing))("a real Prometheus over a real store", { timeout: 150_000 }, () => {
   let world: World;
   let store: MonitoredStore;
   let close: () => Promise<void> = async () => {};

@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,16 +24,6 @@ interface ApiAlert {
   readonly state: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
-}
-
-/** Why Prometheus can't run on this machine. Undefined if it can. */
-export function prometheusMissing(): string | undefined {
-  try {
-    execFileSync("prometheus", ["--version"], { stdio: "ignore" });
-    return undefined;
-  } catch {
-    return "prometheus is not installed (Debian: apt-get install prometheus): NO PANEL AND NO ALERT IS TRIED";
-  }
 }
 
 /** A Prometheus server with its own folder and port. */

@@ -1,15 +1,13 @@
 import { readFileSync } from "node:fs";
 import { alertGroups } from "@rstore/charts/alerts/alert-groups";
 import { recordingRules } from "@rstore/charts/alerts/recording-rules";
-import { promtool, promtoolMissing } from "@rstore/charts/testing/promtool";
+import { promtool } from "@rstore/charts/testing/promtool";
 import { realTiming } from "@rstore/charts/timing";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { readmeText } from "../../client/src/cli/debug/readme-text.ts";
 import { createProgram } from "../../client/src/cli/program.ts";
 import { shippedQueries } from "./panel-queries.ts";
-
-const missing = promtoolMissing();
-if (missing !== undefined) console.warn(missing);
 
 const docs = new URL("../../docs/", import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, docs), "utf8");
@@ -90,7 +88,7 @@ describe("runbooks", () => {
     expect(archive).toContain("deploy/rstore");
   });
 
-  it.skipIf(missing !== undefined)("contain only valid PromQL queries", async () => {
+  it.skipIf(announced(missingProgram("promtool")))("contain only valid PromQL queries", async () => {
     const queries = documents.flatMap(({ text }) => queriesOf(text));
     expect(queries.length).toBeGreaterThan(50);
     const rules = queries.map((expr, at) => ({ record: `runbook:${at}`, expr }));

@@ -1,15 +1,15 @@
+import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { Host } from "./host.ts";
 import { type Family, Network, whyNoNamespaces } from "./network.ts";
 
-const reason = whyNoNamespaces();
-if (reason !== undefined) console.error(`\n!!! SKIPPED: hosts with IPv4 or IPv6 only: ${reason} !!!\n`);
-
 const patient = { timeoutMs: 180_000 };
 
-describe.skipIf(reason !== undefined)("replicas that listen on all addresses", { timeout: 600_000 }, () => {
+const reason = whyNoNamespaces();
+
+describe.skipIf(announced(reason))("replicas that listen on all addresses", { timeout: 600_000 }, () => {
   const closers: (() => Promise<void> | void)[] = [];
   afterEach(async () => {
     for (const close of closers.splice(0).reverse()) await close();

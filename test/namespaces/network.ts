@@ -11,8 +11,8 @@ function run(command: string, args: readonly string[], input?: string): string {
 
 /** Why namespaces can't be used on this machine. Undefined if they can. */
 export function whyNoNamespaces(): string | undefined {
-  if (process.platform !== "linux") return "network namespaces are Linux's";
-  if (process.getuid?.() !== 0) return "it needs root";
+  if (process.platform !== "linux") return "network namespaces need Linux";
+  if (process.getuid?.() !== 0) return "network namespaces need root";
   const probe = `rsp${process.pid}`;
   try {
     run("ip", ["netns", "add", probe]);

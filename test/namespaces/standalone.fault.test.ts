@@ -1,13 +1,9 @@
+import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { type CommandResult, Host } from "./host.ts";
 import { Network, whyNoNamespaces } from "./network.ts";
-
-const reason = whyNoNamespaces();
-if (reason !== undefined) {
-  console.error(`\n!!! SKIPPED: hosts as network namespaces, with partitions by nftables: ${reason} !!!\n`);
-}
 
 interface MemberLine {
   readonly name: string;
@@ -15,7 +11,7 @@ interface MemberLine {
   readonly kind: string;
 }
 
-describe.skipIf(reason !== undefined)(
+describe.skipIf(announced(whyNoNamespaces()))(
   "hosts without Kubernetes, as described in the guide",
   { timeout: 120_000 },
   () => {

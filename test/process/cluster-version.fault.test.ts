@@ -1,19 +1,17 @@
 import { cpSync, existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
+import { announced } from "@rstore/proto/testing/skips";
 import { CLUSTER_VERSION_SUPPORTED } from "@rstore/replica/internal/apply/cluster-version";
 import { describe, expect, it } from "vitest";
 import { type Cluster, refusal } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
-import { checkOutReleased } from "../cluster/released.ts";
+import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { type ReplicaProcess, replicaBinary } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const released = checkOutReleased();
-if (released === undefined)
-  console.warn(
-    "the history is not there (git fetch --unshallow): NO CLUSTER VERSION IS TRIED ON VERSION 0.1.0",
-  );
+const missing = released === undefined && missingHistory;
 
 const oldBinary = join(released ?? "", "replica", "bin", "rstore-replica.js");
 
@@ -31,7 +29,7 @@ function versionRises(cluster: Cluster): Promise<boolean> {
   });
 }
 
-describe.skipIf(released === undefined)("the cluster version, with replicas of version 0.1.0", () => {
+describe.skipIf(announced(missing))("the cluster version, with replicas of version 0.1.0", () => {
   it("is raised when the last old replica is replaced, and old replicas can't join afterwards", async () => {
     const cluster = await clusterForTest(3, { binary: oldBinary });
     const [first, second, last] = [0, 1, 2].map((at) => cluster.replica(at)) as [

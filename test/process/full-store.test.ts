@@ -1,6 +1,7 @@
 import { statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "@rstore/client";
+import { announced } from "@rstore/proto/testing/skips";
 import { expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaSettings } from "../cluster/replica-process.ts";
@@ -9,7 +10,6 @@ import { FreezableDisk, freezeMissing } from "../monitoring/freezable-disk.ts";
 
 const mebibyte = 1024 * 1024;
 const missing = await freezeMissing();
-if (missing !== undefined) console.error(`\n!!! SKIPPED: a disk that is really full: ${missing} !!!\n`);
 
 /** Puts values until the store is full. Returns the number of successful puts. */
 async function fill(client: Client, round: string): Promise<number> {
@@ -50,7 +50,7 @@ it("a store at its quota accepts puts again after deletes and a compaction", { t
   fillTwice({ quotaBytes: "8MiB" }),
 );
 
-it.skipIf(missing !== undefined)(
+it.skipIf(announced(missing))(
   "a store on a full disk accepts puts again after deletes and a compaction, although its file does not shrink (B11)",
   { timeout: 300_000 },
   async () => {
@@ -63,7 +63,7 @@ it.skipIf(missing !== undefined)(
   },
 );
 
-it.skipIf(missing !== undefined)(
+it.skipIf(announced(missing))(
   "a leader whose disk other files fill hands over, and puts go on (B11)",
   { timeout: 300_000 },
   async () => {

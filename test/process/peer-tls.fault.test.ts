@@ -2,6 +2,7 @@ import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Code } from "@connectrpc/connect";
+import { announced } from "@rstore/proto/testing/skips";
 import {
   createTestAuthority,
   type IssuedFiles,
@@ -11,7 +12,7 @@ import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Cluster, refusal } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
-import { checkOutReleased } from "../cluster/released.ts";
+import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { replicaBinary } from "../cluster/replica-process.ts";
 import { type CallerCertificate, membershipAt } from "../cluster/services.ts";
 import { shortCertificates } from "../cluster/short-certificates.ts";
@@ -21,8 +22,7 @@ import { startWriters } from "./writers.ts";
 const run = promisify(execFile);
 const rstore = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
 const released = checkOutReleased();
-if (released === undefined)
-  console.warn("the history is not there (git fetch --unshallow): NO CHANGE TO TLS FROM 0.1.0 IS TESTED");
+const missing = released === undefined && missingHistory;
 
 let authority: TestAuthority;
 let administrator: CallerCertificate;
@@ -135,7 +135,7 @@ describe("a cluster whose members require TLS", () => {
   });
 });
 
-describe.skipIf(released === undefined)("a cluster of version 0.1.0", () => {
+describe.skipIf(announced(missing))("a cluster of version 0.1.0", () => {
   it("changes over to TLS between members with short-lived certificates, including a partial rollback, without a failed write", async () => {
     const oldBinary = `${released}/replica/bin/rstore-replica.js`;
     const cluster = await clusterForTest(3, { binary: oldBinary });

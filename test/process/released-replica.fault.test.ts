@@ -1,17 +1,17 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
-import { checkOutReleased } from "../cluster/released.ts";
+import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { replicaBinary } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { startWriters } from "./writers.ts";
 
 const released = checkOutReleased();
-if (released === undefined)
-  console.warn("the history is not there (git fetch --unshallow): NO UPGRADE FROM VERSION 0.1.0 IS TESTED");
+const missing = released === undefined && missingHistory;
 
-describe.skipIf(released === undefined)("replicas of version 0.1.0", () => {
+describe.skipIf(announced(missing))("replicas of version 0.1.0", () => {
   const oldBinary = join(released ?? "", "replica", "bin", "rstore-replica.js");
 
   it("are replaced one at a time, including a partial rollback, without a failed or lost write", async () => {

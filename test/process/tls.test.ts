@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { Client } from "@rstore/client";
+import { announced } from "@rstore/proto/testing/skips";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -12,6 +13,7 @@ import { findEtcd } from "../etcd/find-etcd.ts";
 
 const run = promisify(execFile);
 const etcd = findEtcd();
+const missing = "missing" in etcd && etcd.missing;
 const rstore = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
 
 let authority: TestAuthority;
@@ -51,7 +53,7 @@ describe("a replica with TLS for clients", () => {
     expect(JSON.parse(stdout)).toMatchObject([{ endpoint: url, role: "leader" }]);
   });
 
-  it.skipIf("missing" in etcd)("is called by etcdctl with the file of the authority", async () => {
+  it.skipIf(announced(missing))("is called by etcdctl with the file of the authority", async () => {
     const { url } = await replicaWithTls();
     const etcdctl = join(dirname("program" in etcd ? etcd.program : ""), "etcdctl");
     const flags = ["--endpoints", url, "--cacert", authority.caFile];

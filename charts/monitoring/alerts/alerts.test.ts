@@ -1,12 +1,10 @@
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { recordingGroup, rulesFile } from "../render/rules.ts";
 import { firingTests, quietTests, unitTests } from "../testing/alert-test.ts";
-import { promtool, promtoolMissing } from "../testing/promtool.ts";
+import { promtool } from "../testing/promtool.ts";
 import { realTiming } from "../timing.ts";
 import { type AlertGroup, alertGroups } from "./alert-groups.ts";
-
-const missing = promtoolMissing();
-if (missing !== undefined) console.warn(missing);
 
 const groups = alertGroups(realTiming);
 const alerts = groups.flatMap((group) => group.alerts);
@@ -35,7 +33,7 @@ describe("alerts", () => {
   });
 });
 
-describe.skipIf(missing !== undefined)("promtool", () => {
+describe.skipIf(announced(missingProgram("promtool")))("promtool", () => {
   it("accepts the rules", async () => {
     const { ok, output } = await promtool(["check", "rules", "rules.yaml"], {
       "rules.yaml": rulesFile(realTiming),

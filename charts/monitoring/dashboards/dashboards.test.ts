@@ -1,13 +1,11 @@
 import { readFileSync } from "node:fs";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
-import { promtool, promtoolMissing } from "../testing/promtool.ts";
+import { promtool } from "../testing/promtool.ts";
 import { buildDashboard, dashboardUid } from "./build-dashboard.ts";
 import type { DashboardSpec } from "./dashboard-spec.ts";
 import { dashboards } from "./dashboards.ts";
 import type { PanelSpec } from "./panel-spec.ts";
-
-const missing = promtoolMissing();
-if (missing !== undefined) console.warn(missing);
 
 function panelsOf({ rows }: DashboardSpec): readonly PanelSpec[] {
   return rows.flatMap(({ panels }) => panels);
@@ -81,7 +79,7 @@ describe.each(dashboards)("$title", (spec) => {
   });
 });
 
-describe.skipIf(missing !== undefined)("queries of panels", () => {
+describe.skipIf(announced(missingProgram("promtool")))("queries of panels", () => {
   it("are PromQL", async () => {
     const rules = allQueries.map((expr, at) => ({
       record: `panel:${at}`,

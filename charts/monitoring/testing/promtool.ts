@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,16 +7,6 @@ import { stringify } from "yaml";
 export interface PromtoolResult {
   readonly ok: boolean;
   readonly output: string;
-}
-
-/** Why promtool can't be run; undefined: it can. */
-export function promtoolMissing(): string | undefined {
-  try {
-    execFileSync("promtool", ["--version"], { stdio: "ignore" });
-    return undefined;
-  } catch {
-    return "promtool is not installed (Debian: apt-get install prometheus): NO RULE AND NO ALERT IS TESTED";
-  }
 }
 
 /** Writes the files (text, or what is to be YAML) to a folder of their own and runs promtool there. */

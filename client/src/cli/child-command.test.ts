@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ChildCommand } from "./child-command.ts";
 
@@ -15,7 +16,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-test.runIf(process.platform === "linux").each([true, false])(
+test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([true, false])(
   "what a command has started ends with it (on a terminal: %s)",
   async (isTerminal) => {
     terminal.isThere = isTerminal;

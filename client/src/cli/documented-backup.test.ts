@@ -1,9 +1,10 @@
-import { execFile, spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test } from "vitest";
 import { clientOf, replica } from "../testing/client-harness.ts";
 
@@ -16,9 +17,7 @@ const kubectl = `kubectl() {
   '${process.execPath}' '${launcher}' "$@"
 }`;
 
-const missing = ["bash"].filter((tool) => spawnSync(tool, ["--version"]).status !== 0);
-
-test.skipIf(missing.length > 0)(
+test.skipIf(announced(missingProgram("bash")))(
   "the backup commands of docs/guide/running.md restore every value, including large and empty ones",
   async () => {
     const section = running.split("\n## Backups\n")[1] ?? "";

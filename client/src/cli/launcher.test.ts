@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
@@ -103,7 +104,7 @@ describe.each([
   });
 });
 
-test.runIf(process.platform === "linux").each([
+test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   ["was deleted", 'rmdir "$PWD"'],
   ["its user can't enter, as after `sudo -u rstore`", "chmod 0 ."],
 ])("a command works in a folder that %s", (_name, loseFolder) => {
@@ -139,7 +140,7 @@ test("on an older Node, the command line ends when its launcher is killed", asyn
   await expect.poll(() => isAlive(inner!), { timeout: 10_000 }).toBe(false);
 });
 
-test.skipIf(!existsSync("/dev/full"))(
+test.skipIf(announced(!existsSync("/dev/full") && "they need /dev/full"))(
   "a failed write to standard output is an error without a stack trace",
   () => {
     const full = openSync("/dev/full", "w");

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { libraryMetrics } from "@rstore/proto/program/library-metrics";
 import type { Definition } from "@rstore/proto/program/metric-definition";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { MemberStatus, ReplicatedStore } from "../api/v1alpha1/types.ts";
 import { KubeError } from "../kube/kube-error.ts";
@@ -160,13 +161,7 @@ describe("the metrics page", () => {
     }
   });
 
-  it("passes the checks of promtool", async ({ skip }) => {
-    try {
-      execFileSync("promtool", ["--version"], { stdio: "ignore" });
-    } catch {
-      console.warn("promtool is not installed: the names were not checked by it");
-      skip();
-    }
+  it.skipIf(announced(missingProgram("promtool")))("passes the checks of promtool", async () => {
     const input = await metrics.render();
     expect(execFileSync("promtool", ["check", "metrics"], { input, encoding: "utf8" })).toBe("");
   });

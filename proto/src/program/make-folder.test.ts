@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { announced } from "../../testing/skips.ts";
 import { makeFolder } from "./make-folder.ts";
 
 test("missing folders are created, and the first one is named", async () => {
@@ -17,6 +18,9 @@ test("missing folders are created, and the first one is named", async () => {
   await expect(makeFolder(join(root, "file", "d"))).rejects.toThrow(join(root, "file"));
 });
 
-test.skipIf(!existsSync("/proc/self"))("a folder that can't be created in /proc is an error", async () => {
-  await expect(makeFolder("/proc/none/data")).rejects.toThrow("mkdir '/proc/none'");
-});
+test.skipIf(announced(!existsSync("/proc/self") && "they need /proc"))(
+  "a folder that can't be created in /proc is an error",
+  async () => {
+    await expect(makeFolder("/proc/none/data")).rejects.toThrow("mkdir '/proc/none'");
+  },
+);

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import { LocalDirectory } from "../storage/data-directory.ts";
@@ -98,7 +99,9 @@ test("a restore into a directory that can't be made or written says so", async (
 });
 
 // Only root can give files away.
-describe.runIf(process.getuid?.() === 0)("what root restores belongs to the owner of the directory", () => {
+const missing = process.getuid?.() !== 0 && "they need root";
+
+describe.skipIf(announced(missing))("what root restores belongs to the owner of the directory", () => {
   const ownersIn = (dataDir: string) =>
     new Set(
       ["", ...readdirSync(dataDir, { recursive: true, encoding: "utf8" })].map(

@@ -1,5 +1,6 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { request as httpRequest } from "node:http";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import { testLimits } from "./fake-replica.ts";
@@ -297,24 +298,13 @@ it("a key in a path is ASCII: other bytes must be percent-encoded", () => {
   expect(keyFromPath("\u00c3\u00bc")).toBeUndefined();
 });
 
-function curlVersion(): string | undefined {
-  try {
-    return execFileSync("curl", ["--version"]).toString();
-  } catch {
-    return undefined;
-  }
-}
-
-const curlFound = curlVersion();
-if (curlFound === undefined)
-  console.warn("SKIPPED: curl is not installed; the plain routes are not tried with it");
-
-describe.skipIf(curlFound === undefined)("curl", () => {
+describe.skipIf(announced(missingProgram("curl")))("curl", () => {
   const curl = (...args: string[]) =>
     new Promise<string>((resolve, reject) => {
       execFile("curl", ["-sS", ...args], (error, stdout) => (error ? reject(error) : resolve(stdout)));
     });
-  const h2c = curlFound?.includes("HTTP2") ? [["--http2-prior-knowledge"]] : [];
+  const features = spawnSync("curl", ["--version"], { encoding: "utf8" }).stdout;
+  const h2c = features?.includes("HTTP2") ? [["--http2-prior-knowledge"]] : [];
 
   it.each([[[]], ...h2c.map((flags) => [flags])])("works as documented, with the flags %j", async (flags) => {
     const { baseUrl } = harness;

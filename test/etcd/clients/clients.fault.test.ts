@@ -1,11 +1,12 @@
+import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { useCluster } from "../../cluster/use-cluster.ts";
-import { buildGo, buildMaxMs, findProgram, installPython, programOf } from "./install-programs.ts";
+import { buildGo, buildMaxMs, installPython, programOf } from "./install-programs.ts";
 import { Program } from "./run-program.ts";
 
-const go = await findProgram("go", "THE GO CLIENT OF ETCD IS NOT TESTED");
-const python = await findProgram("python3", "THE PYTHON CLIENT OF ETCD IS NOT TESTED");
+const go = findProgram("go");
+const python = findProgram("python3");
 
 /** Each program checks its own results. It keeps working until the leaders have been killed. */
 async function runWhileLeadersAreKilled(
@@ -31,13 +32,13 @@ async function runWhileLeadersAreKilled(
 describe("clients of etcd lose nothing when leaders are killed", () => {
   const cluster = useCluster(3);
 
-  it.skipIf(go === undefined)(
+  it.skipIf(announced(missingProgram("go")))(
     "clientv3 of Go, with its package concurrency",
     async () => runWhileLeadersAreKilled(cluster(), "go/", await buildGo(go!)),
     buildMaxMs,
   );
 
-  it.skipIf(python === undefined)("etcd-sdk-python, a fork of python-etcd3", async () => {
+  it.skipIf(announced(missingProgram("python3")))("etcd-sdk-python, a fork of python-etcd3", async () => {
     await runWhileLeadersAreKilled(
       cluster(),
       "python/",

@@ -1,18 +1,18 @@
 import { readFileSync } from "node:fs";
+import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
 import { clusterForTest, useCluster } from "../../cluster/use-cluster.ts";
 import { findEtcd } from "../find-etcd.ts";
 import { bootEtcd, bootRstore } from "../servers.ts";
-import { findEtcdctl, programOf } from "./install-programs.ts";
+import { programOf } from "./install-programs.ts";
 import { Program } from "./run-program.ts";
 import { runTranscript } from "./run-transcript.ts";
 
-const etcdctl = await findEtcdctl();
+const etcdctl = findProgram("etcdctl");
 const etcd = findEtcd();
-if ("missing" in etcd) console.warn(`NO OUTPUT OF ETCDCTL IS COMPARED WITH THAT FOR ETCD: ${etcd.missing}`);
 
-describe.skipIf(etcdctl === undefined)("etcdctl", () => {
+describe.skipIf(announced(missingProgram("etcdctl")))("etcdctl", () => {
   const transcript = readFileSync(programOf("etcdctl.txt"), "utf8");
   const cluster = useCluster(3);
   const hostOf = (url: string) => new URL(url).host;
@@ -23,7 +23,7 @@ describe.skipIf(etcdctl === undefined)("etcdctl", () => {
     expect(await runTranscript(transcript, hostOf(follower.clientUrl))).toBe(transcript);
   });
 
-  it.skipIf("missing" in etcd)("prints the same for etcd", async () => {
+  it.skipIf(announced("missing" in etcd && etcd.missing))("prints the same for etcd", async () => {
     const reference = await bootEtcd("program" in etcd ? etcd.program : "");
     try {
       expect(await runTranscript(transcript, hostOf(reference.urls[0]!))).toBe(transcript);

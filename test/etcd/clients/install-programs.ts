@@ -1,8 +1,8 @@
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { access, constants, readFile, writeFile } from "node:fs/promises";
-import { delimiter, join } from "node:path";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { scratchDirectory } from "../../cluster/reaper.ts";
@@ -12,23 +12,6 @@ const folder = fileURLToPath(new URL(".", import.meta.url));
 
 /** Go compiles some hundred packages when its cache is empty. */
 export const buildMaxMs = 600_000;
-
-/** The first program of this name in PATH. Prints a loud line if there is none. */
-export async function findProgram(name: string, missing: string): Promise<string | undefined> {
-  for (const place of (process.env.PATH ?? "").split(delimiter)) {
-    const path = join(place, name);
-    const found = await access(path, constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (found) return path;
-  }
-  console.warn(`${missing}: ${name} is not in PATH`);
-  return undefined;
-}
-
-export const findEtcdctl = (): Promise<string | undefined> =>
-  findProgram("etcdctl", "ETCDCTL IS NOT TESTED (`.ci/etcd-programs FOLDER` builds it)");
 
 /** Builds the module in go/, and resolves to the program's path. */
 export async function buildGo(go: string): Promise<string> {

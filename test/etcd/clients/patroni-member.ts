@@ -19,14 +19,12 @@ export interface PatroniStatus {
 /** PostgreSQL refuses to run as root: then it runs as nobody. */
 const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
-/** The folder of PostgreSQL's programs, which Debian does not have in PATH. Prints a loud line if there is none. */
+/** The folder of PostgreSQL's programs, which Debian does not have in PATH. */
 export function findPostgres(): string | undefined {
   // Patroni needs this one as well, and some machines have only `postgres` in PATH.
   const name = "pg_controldata";
   const inPath = (process.env.PATH ?? "").split(delimiter).map((folder) => join(folder, name));
   const [program] = globSync([...inPath, `/usr/lib/postgresql/*/bin/${name}`]);
-  if (program === undefined)
-    console.warn("PATRONI IS NOT TESTED: pg_controldata is neither in PATH nor where Debian has it");
   return program === undefined ? undefined : dirname(program);
 }
 

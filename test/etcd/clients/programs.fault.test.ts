@@ -1,14 +1,16 @@
+import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
 import { afterAll, describe, expect, it } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
 import { useCluster } from "../../cluster/use-cluster.ts";
-import { findEtcdctl, findProgram } from "./install-programs.ts";
 import { findPostgres, PatroniMember } from "./patroni-member.ts";
 import { Program } from "./run-program.ts";
 
-const etcdctl = await findEtcdctl();
-const patroni = await findProgram("patroni", "PATRONI IS NOT TESTED");
+const etcdctl = findProgram("etcdctl");
+const patroni = findProgram("patroni");
 const postgres = findPostgres();
-const hasPatroni = patroni !== undefined && postgres !== undefined;
+const noPatroni =
+  missingProgram("patroni") ??
+  (postgres === undefined && "PostgreSQL is not installed (apt-get install postgresql)");
 
 describe("programs that need an etcd share a store", () => {
   const cluster = useCluster(3);
@@ -32,7 +34,7 @@ describe("programs that need an etcd share a store", () => {
     });
 
   // These two wait most of the time.
-  it.skipIf(etcdctl === undefined).concurrent(
+  it.skipIf(announced(missingProgram("etcdctl"))).concurrent(
     "etcdctl check perf runs without a failed request",
     async ({ onTestFinished }) => {
       const command = [etcdctl!, `--endpoints=${hosts()}`, "check", "perf", "--load=s"];
@@ -46,7 +48,7 @@ describe("programs that need an etcd share a store", () => {
     },
   );
 
-  it.skipIf(!hasPatroni).concurrent("Patroni replaces its leader when it is killed", async () => {
+  it.skipIf(announced(noPatroni)).concurrent("Patroni replaces its leader when it is killed", async () => {
     const programs = { patroni: patroni!, postgres: postgres!, hosts: hosts().join() };
     const start = (name: string) => PatroniMember.start(name, programs);
     members.push(await start("p1"), await start("p2"));
@@ -59,7 +61,7 @@ describe("programs that need an etcd share a store", () => {
     members.push(await start("p3"));
   });
 
-  it.skipIf(!hasPatroni)("Patroni keeps its leader when that of the store is killed", async () => {
+  it.skipIf(announced(noPatroni))("Patroni keeps its leader when that of the store is killed", async () => {
     const leader = await patroniLeader();
     await (await cluster().leader()).kill();
     await cluster().leader();

@@ -1,4 +1,5 @@
 import type { ReplicatedStoreSpec } from "@rstore/operator/internal/api/v1alpha1/types";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { sample } from "../../cluster/sample.ts";
 import { imageText } from "./environment.ts";
@@ -185,10 +186,9 @@ if (cluster.environment.all) {
 describe("stores on movable and on local volumes", () => {
   const { sharedClass, localClass, nodeFaults } = cluster.environment;
   const stores = [sharedClass, localClass].map((name) => new TestStore(cluster, `rstore-on-${name}`, name));
-  const faultIt = it.skipIf(nodeFaults === undefined);
-  if (nodeFaults === undefined) {
-    console.warn("SKIPPED: RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost");
-  }
+  const faultIt = it.skipIf(
+    announced(nodeFaults === undefined && "RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost"),
+  );
 
   it("are created", { timeout: 10 * minutes }, async () => {
     await release.ensureCurrent();

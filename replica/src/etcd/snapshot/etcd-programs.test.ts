@@ -1,19 +1,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { Metrics } from "../../metrics.ts";
 import { createClientServer } from "../../rpc/client-server.ts";
 import { testLimits } from "../../rpc/fake-replica.ts";
 import { createEtcdApi } from "../etcd-api.ts";
-import { type Etcd, missingPrograms, run, startEtcd } from "./testing/etcd-programs.ts";
+import { type Etcd, run, startEtcd } from "./testing/etcd-programs.ts";
 import { openSavedStore, put, remove, type SavedStore, together } from "./testing/saved-store.ts";
-
-if (missingPrograms.length > 0) {
-  console.error(
-    `\n!!! SKIPPED: snapshots with the real programs of etcd: ${missingPrograms.join(", ")} not on the ` +
-      "PATH. `.ci/etcd-programs FOLDER` builds them !!!\n",
-  );
-}
 
 let store: SavedStore;
 beforeEach(async () => {
@@ -64,7 +58,7 @@ function keysOfStore(): Answer["kvs"] {
   }));
 }
 
-describe.skipIf(missingPrograms.length > 0)("etcd", () => {
+describe.skipIf(announced(missingProgram("etcd", "etcdctl", "etcdutl")))("etcd", () => {
   it("serves every key of a restored snapshot with its revisions, version and lease", async () => {
     await store.write(
       { type: "lease-grant", lease: 7n, ttlMs: 600_000 },

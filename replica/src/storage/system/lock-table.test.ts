@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
 import { LmdbEngine } from "./lmdb-engine.ts";
@@ -17,7 +18,7 @@ function writableMappings(): string[] {
   return lines.flatMap((line) => /^\S+ .w.s \S+ \S+ [1-9]\d* +(\/.*)$/.exec(line)?.[1] ?? []);
 }
 
-it.runIf(existsSync("/dev/shm"))(
+it.skipIf(announced(!existsSync("/dev/shm") && "they need /dev/shm"))(
   "LMDB writes to no file on the data's disk through a mapping (B12)",
   async () => {
     // A lock table from an older version.

@@ -1,26 +1,15 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
 import { createServer } from "node:net";
-import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 
-const folders = process.env.PATH!.split(delimiter);
-const names = ["etcd", "etcdctl", "etcdutl"] as const;
-type ProgramName = (typeof names)[number];
-
-const found = new Map(
-  names.map((name) => [name, folders.map((folder) => join(folder, name)).find(existsSync)]),
-);
-
-/** The programs that are not on the PATH. */
-export const missingPrograms = names.filter((name) => found.get(name) === undefined);
+type ProgramName = "etcd" | "etcdctl" | "etcdutl";
 
 const execute = promisify(execFile);
 
 export async function run(name: ProgramName, ...args: readonly string[]): Promise<string> {
-  const { stdout } = await execute(found.get(name)!, args, { maxBuffer: 2 ** 28 });
+  const { stdout } = await execute(name, args, { maxBuffer: 2 ** 28 });
   return stdout;
 }
 
@@ -36,13 +25,9 @@ export interface Etcd {
 export async function startEtcd(dataDir: string): Promise<Etcd> {
   const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
   const clientFlags = ["--listen-client-urls", client, "--advertise-client-urls", client];
-  const child = spawn(
-    found.get("etcd")!,
-    ["--data-dir", dataDir, ...clientFlags, "--listen-peer-urls", peer],
-    {
-      stdio: ["ignore", "ignore", "pipe"],
-    },
-  );
+  const child = spawn("etcd", ["--data-dir", dataDir, ...clientFlags, "--listen-peer-urls", peer], {
+    stdio: ["ignore", "ignore", "pipe"],
+  });
   await readiness(child);
   const ctl = (...args: readonly string[]) => run("etcdctl", "--endpoints", client, ...args);
   return {
