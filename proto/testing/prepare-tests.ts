@@ -27,6 +27,8 @@ const testVariable = new RegExp(
 
 /** Whether tests and their processes may see a variable of the developer's shell. */
 export function isPassedToTests(name: string): boolean {
+  // With it, Node.js and the compiler put colours into the output that tests compare.
+  if (name === "FORCE_COLOR") return false;
   return !programVariable.test(name) || testVariable.test(name);
 }
 

@@ -18,6 +18,10 @@ describe("the variables of a developer's shell", () => {
     expect([...ofReplica, ...ofOthers].filter(isPassedToTests)).toEqual([]);
   });
 
+  it("don't reach tests if they force colours", () => {
+    expect(isPassedToTests("FORCE_COLOR")).toBe(false);
+  });
+
   it("reach tests that read them: add new ones to proto/testing/prepare-tests.ts", () => {
     const read = tests.flatMap(({ text }) => text.match(/(?<=process\.env\.)RSTORE_\w+/g) ?? []);
     const documented = ["CONTRIBUTING.md", "docs/testing.md"].flatMap(
