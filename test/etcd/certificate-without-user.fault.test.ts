@@ -2,23 +2,14 @@ import { readFileSync } from "node:fs";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { KV, Lease, Maintenance, Cluster as Members } from "@rstore/proto/etcd/rpc";
-import { createTestAuthority } from "@rstore/proto/testing/test-authority";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
-import { clusterForTest } from "../cluster/use-cluster.ts";
+import { clusterWithClientCertificates } from "../cluster/client-certificates.ts";
 import { EtcdApi } from "../import/etcd-server.ts";
 
 test("a certificate that names no user passes etcdctl's health checks, and reads no keys or leases", async () => {
-  const authority = await createTestAuthority();
-  onTestFinished(() => authority.close());
-  const [server, { cert, key }] = await Promise.all([authority.issue("server"), authority.issue("probe")]);
-  const settings = {
-    clientTls: "optional",
-    clientTlsCertFile: server.certFile,
-    clientTlsKeyFile: server.keyFile,
-    clientTlsCaFile: authority.caFile,
-  };
-  const cluster = await clusterForTest(1, { settings });
+  const { cluster, authority } = await clusterWithClientCertificates();
+  const { cert, key } = await authority.issue("probe");
   await newestVersion(cluster);
   const { auth, url } = new EtcdApi(cluster.replica(0).clientUrl);
   await auth.userAdd({ name: "root", password: "secret" });

@@ -6,6 +6,7 @@ import { Client, RstoreError } from "@rstore/client";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, it, onTestFinished } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
+import { clusterWithClientCertificates } from "../cluster/client-certificates.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -90,16 +91,7 @@ it("users, rights and logins hold on every member, also after all have restarted
 });
 
 it("a client certificate identifies a user, on each way that calls take", async () => {
-  const authority = await createTestAuthority();
-  onTestFinished(() => authority.close());
-  const server = await authority.issue("server");
-  const settings = {
-    clientTls: "optional",
-    clientTlsCertFile: server.certFile,
-    clientTlsKeyFile: server.keyFile,
-    clientTlsCaFile: authority.caFile,
-  };
-  const cluster = await clusterForTest(1, { settings });
+  const { cluster, authority } = await clusterWithClientCertificates();
   await secure(cluster);
   const plain = cluster.replica(0).clientUrl;
   const url = plain.replace("http:", "https:");
