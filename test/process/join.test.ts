@@ -130,6 +130,13 @@ describe("replicas with --join", () => {
     const call = membershipAt(peerUrl, { ...member, ca: authority.cert }).join({ memberId: 7n, ...other });
     expect(await refusal(call)).toMatchObject({ code: Code.PermissionDenied });
 
+    // A host without a certificate can't learn that the cluster exists, and must not restore a second one (B3).
+    const restore = ["restore", "backups", "--if-needed", "--data-dir", `${cluster.directory}/rebuilt`];
+    expect(await rstore(undefined, restore, { RSTORE_JOIN: peerUrl })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("does not name its cluster"),
+    });
+
     const left = await newcomer.memberId();
     expect(await newcomer.stop()).toBe(0);
     await votersAre(cluster, "r1");

@@ -1,5 +1,7 @@
+import { formatId } from "@rstore/proto/words/ids";
+import { FatalError } from "../errors.ts";
 import { systemClock } from "../runtime/clock.ts";
-import { clustersAt, type PeerCluster } from "../runtime/clusters-at.ts";
+import { clustersAt } from "../runtime/clusters-at.ts";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { tlsOf } from "../runtime/port-tls.ts";
 import { listFrom } from "../runtime/setting-types.ts";
@@ -9,8 +11,13 @@ import { peerPortCalls } from "../transport/peer-port-call.ts";
 
 const ANSWER_MAX_MS = 5_000;
 
-/** The cluster that a blank replica with these settings would join. Undefined if no member of one answers. */
-export async function clusterToJoin(config: ReplicaConfig): Promise<PeerCluster | undefined> {
+/**
+ * The cluster that a blank replica with these settings would join. Undefined if no member of one answers. Throws if a
+ * replica runs and does not name its cluster, because a restore could then make a second one (B3).
+ */
+export async function clusterToJoin(
+  config: ReplicaConfig,
+): Promise<{ readonly peerUrl: string; readonly clusterId: string } | undefined> {
   const { peerAdvertise: peerUrl } = config;
   const others = listFrom(config.join).filter((url) => url !== peerUrl);
   if (others.length === 0) return undefined;
@@ -18,7 +25,13 @@ export async function clusterToJoin(config: ReplicaConfig): Promise<PeerCluster 
   const tls = files && (await openPeerTls({ files, isRequired: files.isRequired, peerUrl }));
   try {
     const call = peerPortCalls(dialPeers(tls, systemClock, undefined), systemClock);
-    return (await clustersAt(call, others, ANSWER_MAX_MS))[0];
+    const [found] = await clustersAt(call, others, ANSWER_MAX_MS);
+    if (found === undefined) return undefined;
+    if (found.clusterId !== undefined) return { ...found, clusterId: formatId(found.clusterId) };
+    throw new FatalError(
+      "invalidConfiguration",
+      `${found.peerUrl}, which this replica is to join, accepts connections but does not name its cluster: nothing is restored. Check the port in the setting join, and the TLS settings and certificates for members. To replace the cluster by the backup, stop its replicas first`,
+    );
   } finally {
     tls?.certificate.close();
   }

@@ -1,5 +1,4 @@
 import type { RecoverRequest, ReplacedRequest, ReplacedResult } from "@rstore/proto/backup/restore-stream";
-import { formatId } from "@rstore/proto/words/ids";
 import type { FatalError } from "../errors.ts";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { clusterToJoin } from "./cluster-to-join.ts";
@@ -30,8 +29,7 @@ export const tools: Readonly<Record<string, Tool>> = {
   },
   async belongs(config) {
     if (await belongsToMember(config.dataDir)) return { isMember: true };
-    const found = await clusterToJoin(config);
-    return { isMember: false, joins: found && { ...found, clusterId: formatId(found.clusterId) } };
+    return { isMember: false, joins: await clusterToJoin(config) };
   },
   async inspect({ dataDir }, _input, failed) {
     const survivor = await Survivor.open(dataDir, failed);

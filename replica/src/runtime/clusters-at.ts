@@ -1,24 +1,34 @@
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
+import type { PeerError } from "../transport/peer-error.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 
 export interface PeerCluster {
   readonly peerUrl: string;
-  readonly clusterId: bigint;
+  /** Undefined if the port accepts the connection and the call fails, as it does with a wrong certificate. */
+  readonly clusterId: bigint | undefined;
 }
 
-/** The clusters of the replicas at these URLs. Omits replicas that are blank, removed or silent. */
+/** The clusters of the replicas at these URLs, the known ones first. Omits replicas that are blank, removed or silent. */
 export async function clustersAt(
   call: CallPeerPort,
   peerUrls: readonly string[],
   timeoutMs: number,
 ): Promise<readonly PeerCluster[]> {
   const found = await Promise.all(
-    peerUrls.map(async (peerUrl) => {
-      const asked = call(peerUrl, MembershipService.method.getIdentity, {}, timeoutMs);
-      const identity = await asked.catch(() => undefined);
-      if (identity === undefined || identity.removed || identity.clusterId === 0n) return [];
-      return [{ peerUrl, clusterId: identity.clusterId }];
-    }),
+    peerUrls.map((peerUrl) =>
+      call(peerUrl, MembershipService.method.getIdentity, {}, timeoutMs).then(
+        ({ clusterId, removed }): PeerCluster[] =>
+          removed || clusterId === 0n ? [] : [{ peerUrl, clusterId }],
+        (error: PeerError) => (isSilence(error) ? [] : [{ peerUrl, clusterId: undefined }]),
+      ),
+    ),
   );
-  return found.flat();
+  return found.flat().sort((a, b) => Number(a.clusterId === undefined) - Number(b.clusterId === undefined));
+}
+
+/** Errors of the network name a system call. A host with several addresses gives an AggregateError of them. */
+function isSilence({ code, cause }: PeerError): boolean {
+  return (
+    code === "timeout" || cause instanceof AggregateError || (cause instanceof Error && "syscall" in cause)
+  );
 }

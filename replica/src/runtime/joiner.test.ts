@@ -90,6 +90,32 @@ test.each([
   { what: "ignores a blank replica", kinds: ["voter"], clusterId: 0n, reports: false },
   { what: "ignores its own learner", kinds: ["voter", "learner"], clusterId: 1n, reports: false },
 ])("a member $what (B3)", async ({ kinds, clusterId, reports }) => {
+  const other = reports ? { peerUrl: "http://a.example:4101", clusterId } : undefined;
+  expect(await reportedBy(kinds, { clusterId })).toEqual([other]);
+});
+
+const notConnected = Object.assign(new Error("connect ECONNREFUSED"), { syscall: "connect" });
+
+test.each([
+  { what: "reports a replica with an unknown authority", cause: new Error("self-signed"), reports: true },
+  { what: "reports a replica that ends the connection", cause: undefined, reports: true },
+  { what: "ignores a closed port", cause: notConnected, reports: false },
+  {
+    what: "ignores closed ports on two addresses",
+    cause: new AggregateError([notConnected]),
+    reports: false,
+  },
+])("a lone voter $what (B3)", async ({ cause, reports }) => {
+  const other = reports ? { peerUrl: "http://a.example:4101", clusterId: undefined } : undefined;
+  expect(await reportedBy(["voter"], new PeerError("unreachable", "failed", { cause }))).toEqual([other]);
+});
+
+test("a lone voter ignores a replica that does not answer in time", async () => {
+  expect(await reportedBy(["voter"], new PeerError("timeout", "no answer"))).toEqual([undefined]);
+});
+
+/** The other clusters that the first of these members of cluster 1 reports, if its `--join` gives this answer. */
+async function reportedBy(kinds: readonly string[], answer: object): Promise<readonly unknown[]> {
   const api = {
     identity: () => ({ ...identity, clusterId: 1n }),
     status: () => ({ role: "leader" }),
@@ -98,10 +124,9 @@ test.each([
     }),
     setOtherCluster: vi.fn(),
   };
-  const { joiner, clock } = createJoiner(api, { clusterId });
+  const { joiner, clock } = createJoiner(api, answer);
   joiner.start();
   await clock.idle(1_000);
   joiner.stop();
-  const other = reports ? { peerUrl: "http://a.example:4101", clusterId } : undefined;
-  expect(api.setOtherCluster.mock.calls).toEqual([[other]]);
-});
+  return api.setOtherCluster.mock.calls.flat();
+}

@@ -86,7 +86,7 @@ export class Joiner {
    */
   async refuseSecondCluster(newClusterId: bigint): Promise<void> {
     const other = await this.#otherCluster(newClusterId);
-    if (other === undefined) return;
+    if (other?.clusterId === undefined) return;
     throw new ReplicaError(
       "already-initialized",
       `${other.peerUrl}, which this replica is to join, belongs to cluster ${formatId(other.clusterId)}: a bootstrap here would create a second, empty cluster. The replica joins that cluster by itself as soon as a majority of its voters is up. If their disks are lost for good, "rstore recover" makes a new cluster of what is left`,

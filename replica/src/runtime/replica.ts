@@ -131,7 +131,7 @@ export class Replica implements ReplicaApi, StateReads {
     return [...this.#notServing(0), ...further, ...(this.#parts.hostProblems?.() ?? [])];
   }
 
-  /** Notes a replica in `--join` that belongs to another cluster, or that there is none. */
+  /** Notes a replica in `--join` that may belong to another cluster, or that there is none. */
   setOtherCluster(other: PeerCluster | undefined): void {
     this.#otherCluster = other;
   }
@@ -140,7 +140,11 @@ export class Replica implements ReplicaApi, StateReads {
   #secondCluster(): string | undefined {
     if (this.#otherCluster === undefined) return undefined;
     const { peerUrl, clusterId } = this.#otherCluster;
-    return `this replica is the only voter of its cluster, and ${peerUrl} in its --join belongs to cluster ${formatId(clusterId)}, so clients may write to either: see "Two clusters" in docs/guide/backup.md`;
+    const finding =
+      clusterId === undefined
+        ? "does not name its cluster, so there may be two: check the port and the certificates for members, and"
+        : `belongs to cluster ${formatId(clusterId)}, so clients may write to either:`;
+    return `this replica is the only voter of its cluster, and ${peerUrl} in its --join ${finding} see "Two clusters" in docs/guide/backup.md`;
   }
 
   /** Such a member answers, and stores and acknowledges nothing (B12). */
