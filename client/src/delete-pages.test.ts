@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { textFrom } from "./index.ts";
+import { type DeletePagesOptions, textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { FakeStore } from "./testing/fake-store.ts";
 
@@ -37,11 +37,30 @@ test("deletes any number of keys in pages, and no other key", async () => {
   expect((await client.range()).keyValues.map(({ key }) => textFrom(key))).toEqual(["o", "q"]);
 });
 
-test("requires a key or a prefix", async () => {
+test.each<[DeletePagesOptions, string[]]>([
+  [{ key: "b", rangeEnd: "c" }, ["a", "c"]],
+  [{ key: "b", toEnd: true }, ["a"]],
+])("deletes the range %o", async (options, left) => {
+  const { client } = await storeOf(["a", "b", "c"]);
+  await client.deletePages(options).next();
+  expect((await client.range()).keyValues.map(({ key }) => textFrom(key))).toEqual(left);
+});
+
+test.each<object>([
+  {},
+  { prefix: "" },
+  { prefix: "a", rangeEnd: "b" },
+  { prefix: "a", key: "ab" },
+  { prefix: "a", toEnd: true },
+  { key: null, toEnd: true },
+  { key: "", rangeEnd: "b" },
+  { key: "a" },
+  { key: "a", rangeEnd: null },
+  { key: "a", rangeEnd: "" },
+  { key: "a", rangeEnd: "b", toEnd: true },
+])("refuses %o, which is neither a prefix nor a range with both ends", async (options) => {
   const { client } = await storeOf(["a"]);
-  for (const options of [{}, { prefix: "" }, { prefix: "a", rangeEnd: "b" }]) {
-    const error = await failure(client.deletePages(options).next());
-    expect(error).toMatchObject({ reason: "invalid-argument", outcome: "not-applied" });
-  }
+  const error = await failure(client.deletePages(options).next());
+  expect(error).toMatchObject({ reason: "invalid-argument", outcome: "not-applied" });
   expect((await client.get("a")).keyValue).toBeDefined();
 });

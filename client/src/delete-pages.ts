@@ -1,9 +1,9 @@
 import { bytesFrom, keyAfter, prefixEnd } from "./bytes.ts";
-import { invalidField } from "./call-fields.ts";
+import { flagField, invalidField } from "./call-fields.ts";
 import { RstoreError } from "./errors.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
-import type { DeletePagesOptions, DeleteResult, KeyValue } from "./types.ts";
+import type { BytesLike, DeletePagesOptions, DeleteResult, KeyTarget, KeyValue } from "./types.ts";
 
 /** Half of the replicas' limit, so that other clients may add as many keys between the read and the delete. */
 const pageFirstKeys = 5_000;
@@ -15,14 +15,15 @@ export async function* deletePages(
   options: DeletePagesOptions,
 ): AsyncGenerator<DeleteResult, void, undefined> {
   checkNames(options, "the options of deletePages");
-  const { prefix, key, rangeEnd, previous = false, ...call } = options;
-  if (prefix === undefined && key === undefined) throw invalidField("key", "or prefix must be given");
-  let first = prefix === undefined ? bytesFrom(key ?? "", "key") : bytesFrom(prefix, "prefix");
-  if (prefix !== undefined && first.length === 0) throw invalidField("prefix", "must not be empty");
-  if (prefix !== undefined && rangeEnd !== undefined) {
-    throw invalidField("prefix", "is not allowed together with rangeEnd");
-  }
-  const end = prefix === undefined ? bytesFrom(rangeEnd ?? "", "rangeEnd") : prefixEnd(first);
+  const {
+    prefix: _prefix,
+    key: _key,
+    rangeEnd: _rangeEnd,
+    toEnd: _toEnd,
+    previous = false,
+    ...call
+  } = options;
+  let { first, end } = rangeOf(options);
   for (let pageKeys = pageFirstKeys; ; ) {
     const page = { key: first, rangeEnd: end, limit: pageKeys, keysOnly: !previous };
     const { keyValues, more } = await client.range({ ...call, ...page });
@@ -40,6 +41,28 @@ export async function* deletePages(
       pageKeys = Math.ceil(pageKeys / 2);
     }
   }
+}
+
+/** A missing or empty end of the range is an error, so that an unset variable does not delete the rest of the store. */
+function rangeOf({ prefix, key, rangeEnd, toEnd }: KeyTarget): { first: Uint8Array; end: Uint8Array } {
+  const isToEnd = flagField(toEnd, "toEnd");
+  if (prefix !== undefined) {
+    if (key !== undefined || rangeEnd !== undefined || isToEnd) {
+      throw invalidField("prefix", "is not allowed together with key, rangeEnd or toEnd");
+    }
+    const first = filledBytes(prefix, "prefix");
+    return { first, end: prefixEnd(first) };
+  }
+  if (key === undefined) throw invalidField("key", "or prefix must be given");
+  if (isToEnd === (rangeEnd !== undefined)) throw invalidField("key", "needs either rangeEnd or toEnd: true");
+  const end = rangeEnd === undefined ? new Uint8Array(0) : filledBytes(rangeEnd, "rangeEnd");
+  return { first: filledBytes(key, "key"), end };
+}
+
+function filledBytes(value: BytesLike, field: string): Uint8Array {
+  const bytes = bytesFrom(value, field);
+  if (bytes.length === 0) throw invalidField(field, "must not be empty");
+  return bytes;
 }
 
 /** The number of keys from the start that fit into the limit, but at least one. */

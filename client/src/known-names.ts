@@ -58,7 +58,7 @@ const others = {
     consistency: true,
     minRevision: true,
   } satisfies Names<RangePagesOptions>,
-  "the options of deletePages": { ...call, ...selection, previous: true } satisfies Names<DeletePagesOptions>,
+  "the options of deletePages": { ...call, ...target, previous: true } satisfies Names<DeletePagesOptions>,
   "the options of scan": {
     ...selection,
     signal: true,

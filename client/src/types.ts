@@ -146,8 +146,8 @@ export interface DeleteOptions extends CallOptions {
   readonly expectedModRevision?: bigint;
 }
 
-/** The keys with a prefix, or the keys from `key` up to `rangeEnd` or to the end of the store. */
-export interface DeletePagesOptions extends CallOptions, KeySelection {
+/** The keys with a prefix, or the keys from `key` up to `rangeEnd` or, with `toEnd`, to the end of the store. */
+export interface DeletePagesOptions extends CallOptions, KeyTarget {
   /** Return the deleted key-values. */
   readonly previous?: boolean;
 }

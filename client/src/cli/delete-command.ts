@@ -57,8 +57,8 @@ ${example("rstore del greeting", "rstore del users/ --prefix")}`,
           });
         } catch (error) {
           if (!isDeleteLimit(error)) throw error;
-          const keys =
-            flags.prefix === true ? { prefix: key } : { key, ...(rangeEnd !== undefined && { rangeEnd }) };
+          const end = rangeEnd === undefined ? { toEnd: true } : { rangeEnd };
+          const keys = flags.prefix === true ? { prefix: key } : { key, ...end };
           return deleteInSteps(client, { ...keys, previous: flags.previous ?? false }, context);
         }
       });
