@@ -1,4 +1,4 @@
-import type { ClientOptions as AllOptions } from "./client-options.ts";
+import { type ClientOptions as AllOptions, checkIsObject } from "./client-options.ts";
 import { connectByFetch } from "./fetch-connection.ts";
 import { StoreClient } from "./store-client.ts";
 
@@ -13,6 +13,7 @@ export type ClientOptions = Omit<AllOptions, "tls" | "connectTimeoutMs">;
  */
 export class Client extends StoreClient {
   constructor(options: ClientOptions) {
+    checkIsObject(options);
     super(options, connectByFetch);
   }
 }

@@ -13,18 +13,23 @@ export function checkedTimeoutMs(options: CallOptions, defaultMs: number): numbe
   if (requestId !== undefined && !isRequestId(requestId)) {
     throw invalidField("requestId", "must be 1 to 64 letters, digits or any of ._:/+=@-", 64);
   }
-  if (signal !== undefined && !isSignal(signal)) {
-    throw invalidField("signal", `must be an AbortSignal, not ${nameOf(signal)}`);
-  }
+  signalField(signal);
   const checkedMs = timeoutField(timeoutMs, "timeoutMs");
   if (checkedMs > 0) return checkedMs;
   throw new RstoreError("deadline-exceeded", `timeoutMs is ${timeoutMs}: no time is left; nothing was sent`);
 }
 
+/** For methods that ignore unknown options. A default parameter replaces only undefined. */
+export function refuseNullOptions(options: object, method: string): void {
+  if (options === null) throw invalidField(`the options of ${method}`, "must be an object, not null");
+}
+
 /** Also accepts signals from a polyfill or from another realm, such as in tests with jsdom. */
-function isSignal(value: unknown): value is AbortSignal {
+export function signalField(value: unknown): void {
+  if (value === undefined) return;
   const { aborted, addEventListener } = Object(value) as Partial<AbortSignal>;
-  return typeof aborted === "boolean" && typeof addEventListener === "function";
+  if (typeof aborted === "boolean" && typeof addEventListener === "function") return;
+  throw invalidField("signal", `must be an AbortSignal, not ${nameOf(value)}`);
 }
 
 /** Infinity and values beyond the maximum of setTimeout are reduced to that maximum. */

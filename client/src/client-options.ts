@@ -53,6 +53,11 @@ const defaults: ClientLimits = {
 
 const counts = ["batchMaxOperations", "batchMaxBytes", "inflightMaxRequests", "queueMaxOperations"] as const;
 
+export function checkIsObject(options: unknown): void {
+  if (typeof options === "object" && options !== null) return;
+  throw invalidField("the options of Client", "must be an object with endpoints");
+}
+
 export function checkedLimits(options: ClientOptions): ClientLimits {
   const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
   const limits: ClientLimits = { ...defaults, ...given };

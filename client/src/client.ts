@@ -1,5 +1,4 @@
-import { invalidField } from "./call-fields.ts";
-import type { ClientOptions } from "./client-options.ts";
+import { type ClientOptions, checkIsObject } from "./client-options.ts";
 import { connectWith } from "./connection.ts";
 import { StoreClient } from "./store-client.ts";
 
@@ -10,8 +9,7 @@ import { StoreClient } from "./store-client.ts";
  */
 export class Client extends StoreClient {
   constructor(options: ClientOptions) {
-    if (typeof options !== "object")
-      throw invalidField("the options of Client", "must be an object with endpoints");
+    checkIsObject(options);
     const { connectTimeoutMs, tls } = options;
     super(
       options,

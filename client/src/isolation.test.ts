@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { type Operation, Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test } from "vitest";
 import { Client } from "./client.ts";
-import { type BatchOperation, lead, Queue, type ReadOptions, withLock } from "./index.ts";
+import { type BatchOperation, lead, leaders, Queue, type ReadOptions, withLock } from "./index.ts";
 import { MembershipClient } from "./membership-client.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
@@ -64,6 +64,27 @@ describe("an invalid call among simultaneous ones", () => {
     ["a TTL in seconds", "the options of lease", (client) => client.lease(any(5))],
     ["a key for a watch's keys", "the keys of a watch", async (client) => client.watch(any("a"))],
     ["a misspelled start", "revision", async (client) => client.watch({ key: "a" }, any({ revision: 5n }))],
+    ["null for a client's options", "the options of Client", async () => new Client(any(null))],
+    ["null for a put's options", "the options of put", (client) => client.put("bad", "x", any(null))],
+    ["null for a get's options", "the options of get", (client) => client.get("a", any(null))],
+    ["null for a range's options", "the options of range", (client) => client.range(any(null))],
+    ["null for a transaction's options", "the options of txn", (client) => client.txn({}, any(null))],
+    ["null for a status's options", "the options of status", (client) => client.status(any(null))],
+    ["null for a hash's options", "the options of hash", (client) => client.hash(any(null))],
+    ["null for a list's options", "the options of listMembers", (client) => client.listMembers(any(null))],
+    ["null for a lock's options", "the options of withLock", (c) => withLock(c, "a", () => {}, any(null))],
+    ["null for a comparison", "a comparison", (client) => client.txn({ compares: [any(null)] })],
+    ["null for a batch", "operations", (client) => client.batch(any(null))],
+    ["no signal for a lock", "signal", (c) => withLock(c, "a", () => {}, { signal: any({}) })],
+    ["no signal for a watch", "signal", async (c) => c.watch({ key: "a" }, { signal: any(null) })],
+    ["leaders without a name", "name", (client) => leaders(client, any(undefined)).next()],
+    ["transact without a function", "task", (client) => client.transact(any(undefined))],
+    ["a misspelled timeout of transact", "timeout", (c) => c.transact(() => {}, any({ timeout: 5 }))],
+    [
+      "a prefix for a delete in transact",
+      "the options of tx.delete",
+      (client) => client.transact((tx) => tx.delete("good/", any({ prefix: true }))),
+    ],
   ])("%s fails alone, before anything is sent, and names the field", async (_name, field, call) => {
     const fake = await replica();
     const client = clientOf([fake]);
@@ -113,6 +134,10 @@ describe("an invalid call among simultaneous ones", () => {
     const client = clientOf([await replica()]);
     await client.put("a", "1", { timeoutMs: any(null) });
     expect((await client.delete("a", { rangeEnd: any(null), timeoutMs: any(null) })).deleted).toBe(1n);
+  });
+
+  test("transact takes the client's timeout if its own is undefined", async () => {
+    expect(await clientOf([await replica()]).transact(() => 1, { timeoutMs: any(undefined) })).toBe(1);
   });
 
   test("an infinite timeout does not shorten the timeout of other calls", async () => {

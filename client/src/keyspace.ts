@@ -1,11 +1,12 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { bytesFrom, jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
-import { invalidField } from "./call-fields.ts";
+import { invalidField, nameOf, taskField } from "./call-fields.ts";
+import { refuseNullOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { deletePages } from "./delete-pages.ts";
 import { RstoreError } from "./errors.ts";
 import type { KeyScope } from "./key-scope.ts";
-import { checkRangeNames, checkWriteNames } from "./known-names.ts";
+import { checkNames, checkRangeNames, checkWriteNames } from "./known-names.ts";
 import type { Lease } from "./leases.ts";
 import {
   deleteOperation,
@@ -83,6 +84,7 @@ export class Keyspace {
   }
 
   async get(key: BytesLike, options: ReadOptions = {}): Promise<GetResult> {
+    refuseNullOptions(options, "get");
     const lane = options.consistency === "serializable" ? "serializable" : "reads";
     const operation = getOperation(this.#scope.outer(key), options);
     const answer = await this.#calls.operate(lane, "get", operation, options);
@@ -116,6 +118,8 @@ export class Keyspace {
    * results.
    */
   async batch(operations: readonly BatchOperation[], options: CallOptions = {}): Promise<BatchResult[]> {
+    if (!Array.isArray(operations))
+      throw invalidField("operations", `must be a list, not ${nameOf(operations)}`);
     const one = async (operation: BatchOperation): Promise<BatchResult> => {
       const all = { ...operation, ...options };
       try {
@@ -207,6 +211,7 @@ export class Keyspace {
     const Success extends readonly TxnOperation[] = readonly [],
     const Failure extends readonly TxnOperation[] = readonly [],
   >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnResult<Success, Failure>> {
+    refuseNullOptions(options, "txn");
     const operation = txnOperation(this.#scope, txn);
     const answer = await this.#calls.operate("writes", "txn", operation, options).catch(explainOldReplica);
     return txnResult(answer.value, answer.header, this.#cut) as TxnResult<Success, Failure>;
@@ -223,8 +228,10 @@ export class Keyspace {
    *       tx.put("left", String(left - 1));
    *     });
    */
-  transact<T>(work: (tx: Transaction) => Promise<T> | T, options: TransactOptions = {}): Promise<T> {
-    return transact(this, work, { timeoutMs: this.#calls.limits.timeoutMs, ...options });
+  async transact<T>(work: (tx: Transaction) => Promise<T> | T, options: TransactOptions = {}): Promise<T> {
+    taskField(work);
+    checkNames(options, "the options of transact");
+    return transact(this, work, { ...options, timeoutMs: options.timeoutMs ?? this.#calls.limits.timeoutMs });
   }
 
   /**

@@ -1,4 +1,5 @@
 import { invalidField, nameOf } from "./call-fields.ts";
+import { signalField } from "./call-options.ts";
 import type { CacheOptions } from "./recipes/cache.ts";
 import type { ElectionOptions } from "./recipes/election.ts";
 import type { LockOptions, TurnOptions } from "./recipes/line.ts";
@@ -13,6 +14,7 @@ import type {
   PutOptions,
   RangePagesOptions,
   ScanOptions,
+  TransactOptions,
   TxnOperation,
   WatchOptions,
 } from "./types.ts";
@@ -66,6 +68,11 @@ const others = {
     reverse: true,
     revision: true,
   } satisfies Names<ScanOptions>,
+  "the options of transact": {
+    timeoutMs: true,
+    attemptsMax: true,
+    signal: true,
+  } satisfies Names<TransactOptions>,
   "the options of lease": { ...call, ttlMs: true } satisfies Names<LeaseOptions>,
   "the options of withLock": { ttlMs: true, waitMs: true, signal: true } satisfies Names<LockOptions>,
   "the options of lead": { value: true, ttlMs: true, signal: true } satisfies Names<ElectionOptions>,
@@ -120,7 +127,7 @@ export function checkWriteNames(options: PutOptions | DeleteOptions, method: key
 
 /** Without keys, a range is the whole store. Beside them, unknown names are ignored, because programs may rely on that. */
 export function checkRangeNames(options: RangePagesOptions): void {
-  const { key, prefix, rangeEnd } = options;
+  const { key, prefix, rangeEnd } = options ?? {};
   if ((key ?? prefix ?? rangeEnd) === undefined) checkNames(options, "the options of range");
 }
 
@@ -128,7 +135,7 @@ export function checkRangeNames(options: RangePagesOptions): void {
 const ofReads = ["consistency", "minRevision"];
 
 function check(given: object, known: Readonly<Record<string, true>>, what: string): void {
-  if (typeof given !== "object") {
+  if (typeof given !== "object" || given === null) {
     throw invalidField(what, `must be an object with ${namesOf(known)}, not ${nameOf(given)}`);
   }
   for (const name in given) {
@@ -136,6 +143,7 @@ function check(given: object, known: Readonly<Record<string, true>>, what: strin
     if ((given as Record<string, unknown>)[name] === undefined) continue;
     throw invalidField(name, `is not known in ${what}: use ${namesOf(known)}`);
   }
+  signalField((given as CallOptions).signal);
 }
 
 function namesOf(known: Readonly<Record<string, true>>): string {

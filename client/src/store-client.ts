@@ -3,6 +3,7 @@ import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { revisionField } from "./call-fields.ts";
+import { refuseNullOptions } from "./call-options.ts";
 import { type BackgroundOptions, Calls } from "./calls.ts";
 import type { ClientOptions } from "./client-options.ts";
 import { connectToCluster } from "./cluster-check.ts";
@@ -75,6 +76,7 @@ export class StoreClient extends Keyspace {
 
   /** The state of the replica at `endpoint`, or of any replica. */
   async status(options: CallOptions & { readonly endpoint?: string } = {}): Promise<ReplicaStatus> {
+    refuseNullOptions(options, "status");
     const response = await this.#calls.unary(
       MaintenanceService.method.status,
       {},
@@ -90,6 +92,7 @@ export class StoreClient extends Keyspace {
   async hash(
     options: CallOptions & { readonly endpoint?: string; readonly revision?: bigint } = {},
   ): Promise<HashResult> {
+    refuseNullOptions(options, "hash");
     const response = await this.#calls.unary(
       MaintenanceService.method.hash,
       { revision: revisionField(options.revision ?? 0n, "revision") },
@@ -101,6 +104,7 @@ export class StoreClient extends Keyspace {
 
   /** If possible the leader answers, because only the leader knows the progress of the others. */
   async listMembers(options: ListOptions = {}): Promise<MemberList> {
+    refuseNullOptions(options, "listMembers");
     return this.#listMembers(options, false);
   }
 

@@ -83,7 +83,14 @@ export class Transaction {
     this.put(key, text, options);
   }
 
-  delete(key: BytesLike): void {
+  /** Deletes one key. */
+  delete(key: BytesLike, options?: never): void {
+    if (options !== undefined) {
+      throw invalidField(
+        "the options of tx.delete",
+        "are not supported: delete each key that tx.list returns",
+      );
+    }
     const own = ownBytes(key, "key");
     this.#write(own, { type: "delete", key: own });
   }

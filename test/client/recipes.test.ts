@@ -33,6 +33,22 @@ describe("recipes with a real replica", () => {
     expect(await withLock(client, "replaced", task, { ttlMs })).toContain("or replaced");
   });
 
+  it("the writes of a lock follow their options, and refuse those that they can't follow", async () => {
+    const client = cluster().client();
+    const lease = await client.lease();
+    await withLock(client, "writer", async (lock) => {
+      await lock.put("written/a", "1", { lease });
+      const conditional = lock.put("written/a", "2", { expectedModRevision: 0n } as never);
+      await expect(conditional).rejects.toMatchObject({ facts: { subject: "expectedModRevision" } });
+      await expect(lock.txn({}, { signal: AbortSignal.abort() })).rejects.toMatchObject({
+        reason: "canceled",
+      });
+      expect((await client.get("written/a")).keyValue).toMatchObject({ lease: lease.id, version: 1n });
+      await lock.delete("written/", { prefix: true });
+    });
+    expect(await client.getText("written/a")).toBeUndefined();
+  });
+
   it("a queue informs its worker when another client deletes the claim of its job", async () => {
     const client = cluster().client();
     const queue = new Queue(client, "claimed");

@@ -1,5 +1,5 @@
 import { textFrom } from "../bytes.ts";
-import { taskField } from "../call-fields.ts";
+import { nameField, taskField } from "../call-fields.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
@@ -18,8 +18,9 @@ export interface ElectionOptions extends TurnOptions {
 
 /**
  * Takes part in an election under a name, and runs the task whenever this client is the leader. It returns when the
- * task returns, or when `signal` is aborted. If the leader is cut off for longer than `ttlMs`, another one takes over.
- * Then `signal` of the old leader's task is aborted, and after the task has ended, the client takes part again.
+ * task returns. If the leader is cut off for longer than `ttlMs`, another one takes over. Then `signal` of the old
+ * leader's task is aborted, and after the task has ended, the client takes part again. The `signal` of the options
+ * aborts that of the task. If the client does not lead at that moment, the call fails with the reason "canceled".
  *
  *     await lead(client, "leaders/billing", async (leader) => {
  *       while (!leader.signal.aborted) await leader.put("billing/last-run", await runOnce());
@@ -69,6 +70,7 @@ export async function* leaders(
   name: string,
   options: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<string | undefined, void, undefined> {
+  nameField(name);
   checkNames(options, "the options of leaders");
   const cache = await PrefixCache.open(store.prefix(linePrefix(name)), options);
   try {

@@ -3,7 +3,7 @@ import { nameField, taskField } from "../call-fields.ts";
 import { timeoutField } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
-import type { BytesLike, Txn, TxnOperation, TxnRun } from "../types.ts";
+import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
 
@@ -52,24 +52,30 @@ export class Turn {
   }
 
   /** Puts a key while the turn is held. Throws an RstoreError if it is lost. */
-  async put(key: BytesLike, value: BytesLike): Promise<void> {
-    await this.txn({ success: [{ type: "put", key, value }] });
+  async put(key: BytesLike, value: BytesLike, options: Pick<TxnPut, "lease"> = {}): Promise<void> {
+    await this.txn({ success: [{ ...options, type: "put", key, value }] });
   }
 
-  /** Deletes a key while the turn is held. Throws an RstoreError if it is lost. */
-  async delete(key: BytesLike): Promise<void> {
-    await this.txn({ success: [{ type: "delete", key }] });
+  /** Deletes a key or a range while the turn is held. Throws an RstoreError if it is lost. */
+  async delete(
+    key: BytesLike,
+    options: Pick<TxnDelete, "prefix" | "rangeEnd" | "toEnd"> = {},
+  ): Promise<void> {
+    await this.txn({ success: [{ ...options, type: "delete", key }] });
   }
 
   /** Runs a transaction while the turn is held. Throws an RstoreError if it is lost. */
   async txn<
     const Success extends readonly TxnOperation[] = readonly [],
     const Failure extends readonly TxnOperation[] = readonly [],
-  >(txn: Txn<Success, Failure>): Promise<TxnRun<Success, Failure>> {
-    const { succeeded, results } = await this.#store.txn({
-      compares: [{ key: this.#key, createRevision: this.token }],
-      success: [{ type: "txn", ...txn }],
-    });
+  >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnRun<Success, Failure>> {
+    const { succeeded, results } = await this.#store.txn(
+      {
+        compares: [{ key: this.#key, createRevision: this.token }],
+        success: [{ type: "txn", ...txn }],
+      },
+      options,
+    );
     if (succeeded) return results[0] as unknown as TxnRun<Success, Failure>;
     const message = `the turn at ${this.#key} is lost, so nothing was written; another process may have it`;
     const lost = new RstoreError("lease-not-found", message);
