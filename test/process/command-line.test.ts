@@ -147,11 +147,13 @@ describe("the command line with real replicas", () => {
     const third = start(["lock", "locks/a", "--wait", "1s", "--", "echo", "never"]);
     expect([await third.code, third.stdout]).toEqual([4, ""]);
     expect(third.stderr).toContain("another process holds the lock locks/a");
+    expect(await start(["lock", "locks/a", "--wait", "0", "--", "true"]).code).toBe(4);
     expect(second.stdout).toBe("");
     first.child.kill("SIGTERM");
     expect(await first.code).toBe(8);
     expect(await second.code).toBe(9);
     expect(Number(second.stdout)).toBeGreaterThan(Number(first.stdout));
+    expect(await start(["lock", "locks/a", "--wait", "0", "--", "true"]).code).toBe(0);
     expect(await rstore(["range", "--prefix", "locks/", "--count"])).toBe("0\n");
   });
 

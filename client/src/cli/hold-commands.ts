@@ -63,5 +63,9 @@ function withHoldOptions(command: Command): Command {
         .default(15_000, "15s")
         .argParser(durationMsFrom),
     )
-    .option("--wait <duration>", "stop waiting after this time (default: never)", durationMsFrom);
+    .option("--wait <duration>", "stop waiting after this time; 0: do not wait (default: never)", waitMsFrom);
+}
+
+function waitMsFrom(text: string): number {
+  return /^0(ms|[smhd])?$/.test(text) ? 0 : durationMsFrom(text);
 }

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { type Turn, takeTurn } from "./line.ts";
@@ -105,6 +105,25 @@ test("waitMs limits the time until the turn, not the task", async () => {
   } finally {
     vi.useRealTimers();
   }
+});
+
+test("with a waitMs of 0 a client takes a free turn, however slow the store is", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const put = async (): Promise<{ revision: bigint }> => {
+    await vi.advanceTimersByTimeAsync(100);
+    return { revision: 5n };
+  };
+  const store = { ...storeWith(() => [own]).store, put } as unknown as Keyspace;
+  expect(await takeTurn(store, line, ({ signal }) => signal.aborted, { waitMs: 0 })).toBe(false);
+});
+
+test("with a waitMs of 0 a client does not wait for another one", async () => {
+  const { store } = storeWith(() => [first, own], expect.unreachable);
+  await expect(takeTurn(store, line, () => {}, { waitMs: 0 })).rejects.toMatchObject({
+    reason: "deadline-exceeded",
+    facts: { subject: "waitMs" },
+  });
 });
 
 /** Rejects when the signal is aborted. */

@@ -15,7 +15,10 @@ export interface TurnOptions {
 }
 
 export interface LockOptions extends TurnOptions {
-  /** Fail with the reason "deadline-exceeded" if the turn has not come after this time. The task may take longer. */
+  /**
+   * Fail with the reason "deadline-exceeded" if the turn has not come after this time. The task may take longer. With 0,
+   * fail only if another client is first in the line.
+   */
   readonly waitMs?: number;
 }
 
@@ -101,14 +104,19 @@ export async function takeTurn<T>(
     const message = `the turn at ${place.name} did not come within ${waitMs} ms; the task was not run`;
     late.abort(new RstoreError("deadline-exceeded", message, { facts: { subject: "waitMs" } }));
   };
-  const timer = waitMs === undefined ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
+  const timer =
+    waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
+  const beforeWait = (): void => {
+    if (waitMs === 0) giveUp();
+    late.signal.throwIfAborted();
+  };
   const run = (turn: Turn): Promise<T> | T => {
     clearTimeout(timer);
     return task(turn);
   };
   const either = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal]);
   try {
-    return await waitAndRun(store, place, run, { ...options, signal: either });
+    return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
   } catch (error) {
     throw late.signal.aborted ? late.signal.reason : error;
   } finally {
@@ -126,7 +134,7 @@ async function waitAndRun<T>(
   store: Keyspace,
   { name, value }: Place,
   task: (turn: Turn) => Promise<T> | T,
-  { ttlMs, signal }: TurnOptions,
+  { ttlMs, signal, beforeWait }: TurnOptions & { readonly beforeWait: () => void },
 ): Promise<T> {
   for (;;) {
     const lease = await store.lease({
@@ -139,7 +147,7 @@ async function waitAndRun<T>(
     let isTurn = false;
     try {
       const { revision } = await store.put(key, value, { lease, expectedModRevision: 0n, signal: either });
-      if (!(await waitForTurn(store, name, revision, either))) {
+      if (!(await waitForTurn(store, name, revision, either, beforeWait))) {
         lose(new RstoreError("lease-not-found", `${key} was deleted while it waited for its turn`));
         continue;
       }
@@ -169,12 +177,13 @@ export function isOfLine(keyWithoutPrefix: string, lease: bigint | undefined): b
   return /^[0-9a-f]{1,16}$/.test(keyWithoutPrefix) && BigInt(`0x${keyWithoutPrefix}`) === lease;
 }
 
-/** Returns false if the key of this client is gone. */
+/** Returns false if the key of this client is gone. `beforeWait` throws if the caller does not want to wait. */
 async function waitForTurn(
   store: Keyspace,
   name: string,
   revision: bigint,
   signal: AbortSignal,
+  beforeWait: () => void,
 ): Promise<boolean> {
   const prefix = linePrefix(name);
   for (;;) {
@@ -193,6 +202,7 @@ async function waitForTurn(
       }
     }
     if (before === undefined || !isWaiting) return isWaiting;
+    beforeWait();
     // Each client watches only its predecessor, so that a change wakes one client.
     await untilChange(store.watch({ key: before.key }, { startRevision: at + 1n, only: "deletes", signal }));
   }

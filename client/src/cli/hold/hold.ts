@@ -67,8 +67,13 @@ class Holder {
       if (this.#endedBy !== undefined) throw new CliError(codeOfSignal(this.#endedBy));
       if (!(error instanceof RstoreError && error.facts.subject === "waitMs")) throw error;
       // This fails if the turn did not come because the cluster is unreachable.
-      await client.range({ prefix: linePrefix(name), countOnly: true, timeoutMs: answerMaxMs });
-      const message = `another process holds the ${what} ${name}: stopped waiting after ${waitMs! / 1_000} s`;
+      const { count } = await client.range({
+        prefix: linePrefix(name),
+        countOnly: true,
+        timeoutMs: answerMaxMs,
+      });
+      const why = count === 0n ? "did not get" : "another process holds";
+      const message = `${why} the ${what} ${name}: stopped waiting after ${waitMs! / 1_000} s`;
       throw new CliError(exitCodes.notApplied, message, { cause: error });
     }
   }
