@@ -6,7 +6,10 @@ import type { BytesLike, KeyValue, WatchEvent } from "../types.ts";
 
 export interface CacheOptions {
   readonly signal?: AbortSignal;
-  /** Receives the changes after the cache contains them. */
+  /**
+   * Receives the first keys, and then the changes, after the cache contains them. An error for the first keys makes
+   * `open` fail. A later error is an uncaught exception, as that of an event listener is, and the cache goes on.
+   */
   readonly onChange?: (events: readonly WatchEvent[]) => void;
 }
 
@@ -143,7 +146,15 @@ export class PrefixCache {
   }
 
   #tell(events: readonly WatchEvent[]): void {
-    if (events.length > 0) this.#options.onChange?.(events);
+    try {
+      if (events.length > 0) this.#options.onChange?.(events);
+    } catch (error) {
+      if (this.#revision === 0n) throw error;
+      // If the error ended the cache, a program that uses only onChange would not notice that.
+      queueMicrotask(() => {
+        throw error;
+      });
+    }
   }
 
   #wake(): void {
