@@ -109,8 +109,13 @@ describe("export and import", () => {
     expect((await resume("--prefix", "")).code).toBe(2);
     expect((await resume("--revision", "1")).code).toBe(2);
     const revision = /"revision":(\d+)/.exec(whole)![1]!;
-    expect((await resume("--prefix", "users/", "--revision", revision)).code).toBe(0);
+    expect(await resume("--prefix", "users/", "--revision", revision)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/^exported the remaining \d+ keys? at/),
+    });
     expect(readFileSync(file, "utf8")).toBe(whole);
+    // Revision 0 means the newest one at the first attempt.
+    expect((await resume("--revision", "0")).code).toBe(0);
 
     rmSync(file);
     expect((await resume()).stderr).toContain("no export to continue: starting a new one, of all keys");

@@ -96,7 +96,8 @@ async function exportWith(
   } finally {
     bar.clear();
   }
-  context.progress(`exported ${numberText(count)} ${plural(count, "key")} at revision ${revision}`);
+  const which = begun === undefined ? "" : "the remaining ";
+  context.progress(`exported ${which}${numberText(count)} ${plural(count, "key")} at revision ${revision}`);
 }
 
 /** Counts the keys in the background, because that takes a while for many keys. */
@@ -120,7 +121,7 @@ async function stateBefore({ file, resume, revision, prefix }: ExportOptions): P
   if (before.state === "none") return before;
   const { head } = before;
   const isOtherPrefix = prefix !== undefined && Buffer.compare(prefix, head.prefix) !== 0;
-  if (isOtherPrefix || (revision ?? head.revision) !== head.revision) {
+  if (isOtherPrefix || (revision || head.revision) !== head.revision) {
     const option = isOtherPrefix ? "prefix" : "revision";
     const message = `${file} is an export of another ${option}: leave out --${option} to continue it, or give another name`;
     throw new CliError(exitCodes.usage, message);
