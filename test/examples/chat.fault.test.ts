@@ -207,7 +207,9 @@ describe("examples/chat", () => {
     it("counts what is unread until the newest message is marked, and refuses a compacted revision", async () => {
       const [kim, leo] = [await signUp("kim"), await signUp("leo")];
       const session = crypto.randomUUID();
-      for (const sequence of [1, 2]) await kim.sendMessage({ to: "leo", text: "Hello", session, sequence });
+      // Half of an emoji at the end of the preview would make the conversation unreadable.
+      const text = `a${"😀".repeat(200)}`;
+      for (const sequence of [1, 2]) await kim.sendMessage({ to: "leo", text, session, sequence });
       const state = async () => {
         for await (const { revision, conversations } of leo.follow({})) {
           return { revision, unread: conversations.map(({ unread }) => unread) };

@@ -23,6 +23,7 @@ export type Changes = Pick<FollowResponse, "revision"> &
   };
 
 const historyPageSize = 50;
+/** In code points. A cut within one would make the text invalid. */
 const previewLength = 100;
 /** The last sequences of this many sessions are kept for each account. */
 const sessionsMax = 20;
@@ -65,7 +66,7 @@ export class Messages {
       const message = create(MessageSchema, { number, from, to, text, time, session, sequence });
       tx.put(messageKey(from, to, number), toJsonString(MessageSchema, message));
       tx.put(messageKey(to, from, number), toJsonString(MessageSchema, message));
-      const newest = { ...message, text: text.slice(0, previewLength) };
+      const newest = { ...message, text: [...text].slice(0, previewLength).join("") };
       writeConversation(tx, from, { ...own, newest });
       writeConversation(tx, to, { ...theirs, newest, unread: theirs.unread + 1 });
 
