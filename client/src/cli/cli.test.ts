@@ -183,6 +183,11 @@ describe("keys", () => {
     expect((await rstore(at("range", "--prefix", "b"))).stdout).toBe("");
   });
 
+  test("a table does not cut a value within an emoji", async () => {
+    await rstore(at("put", "a", `a${"😀".repeat(200)}`));
+    expect((await rstore(at("range"))).stdout).toContain("😀…");
+  });
+
   test("a missing key ends get and del with code 3", async () => {
     expect(await rstore(at("get", "none"))).toMatchObject({ code: 3, stdout: "" });
     expect(await rstore(at("get", "none", "-o", "json"))).toMatchObject({ code: 3, stdout: "null\n" });

@@ -264,7 +264,9 @@ function selection(
 const shownMaxCharacters = 200;
 
 function shortened(text: string): string {
-  return text.length <= shownMaxCharacters ? text : `${text.slice(0, shownMaxCharacters)}…`;
+  if (text.length <= shownMaxCharacters) return text;
+  // The cut may leave half of a surrogate pair.
+  return `${text.slice(0, shownMaxCharacters).replace(/\p{Surrogate}$/u, "")}…`;
 }
 
 /**
