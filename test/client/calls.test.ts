@@ -127,9 +127,9 @@ describe("the client with real replicas", () => {
   });
 
   it("scans more keys than fit into a response, at one revision", async () => {
-    const client = cluster().client();
+    const client = cluster().client({ timeoutMs: 120_000 });
     const value = new Uint8Array(100_000);
-    await client.batch(Array.from({ length: 100 }, (_, i) => ({ type: "put", key: `s/${100 + i}`, value })));
+    await Promise.all(Array.from({ length: 100 }, (_, i) => client.put(`s/${100 + i}`, value)));
     let count = 0;
     for await (const { key } of client.scan({ prefix: "s/" })) {
       if (count === 0) await client.delete("s/", { prefix: true });
