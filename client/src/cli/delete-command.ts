@@ -57,7 +57,7 @@ ${example("rstore del greeting", "rstore del users/ --prefix")}`,
           });
         } catch (error) {
           if (!isDeleteLimit(error)) throw error;
-          const end = rangeEnd === undefined ? { toEnd: true } : { rangeEnd };
+          const end = rangeEnd === undefined ? { toEnd: flags.toEnd ?? false } : { rangeEnd };
           const keys = flags.prefix === true ? { prefix: key } : { key, ...end };
           return deleteInSteps(client, { ...keys, previous: flags.previous ?? false }, context);
         }
