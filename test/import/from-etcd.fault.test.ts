@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Gate } from "../client/gate.ts";
@@ -11,6 +12,7 @@ import { scratchDirectory } from "../cluster/reaper.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
 import { EtcdApi, EtcdServer } from "./etcd-server.ts";
 import { ImportRun } from "./import-run.ts";
+import { RandomWorkload } from "./random-workload.ts";
 
 const etcd = findEtcd();
 const missing = "missing" in etcd && etcd.missing;
@@ -145,17 +147,34 @@ describe(`an import from a running ${sourceName}`, () => {
         .sort((a, b) => Number(a.createRevision - b.createRevision))
         .map(({ lease }) => lease);
     const enter = (ID: bigint) => from.put(`queue/${ID.toString(16)}`, "", ID);
-    for (const ID of [0xc0n, 0xa0n, 0xb0n]) {
+    // A program that chooses the id of its lease may choose a negative one.
+    for (const ID of [0xc0n, -0xa0n, 0xb0n]) {
       await from.lease.leaseGrant({ ID, TTL: 3_600n });
       await enter(ID);
     }
     expect(await run("--prefix", "queue/").end()).toMatchObject({ code: 0 });
-    expect(await order(to)).toEqual([0xc0n, 0xa0n, 0xb0n]);
+    expect(await order(to)).toEqual([0xc0n, -0xa0n, 0xb0n]);
     // The holder unlocks and waits again, with the same key and value.
     await from.kv.deleteRange({ key: Buffer.from("queue/c0") });
     await enter(0xc0n);
     expect(await run("--prefix", "queue/").end()).toMatchObject({ code: 0 });
-    expect(await order(to)).toEqual([0xa0n, 0xb0n, 0xc0n]);
+    expect(await order(to)).toEqual([-0xa0n, 0xb0n, 0xc0n]);
+  });
+
+  it("frees the id of a lease that a program revokes when it stops, unless the copy has other keys", async () => {
+    for (const ID of [1n, 2n]) {
+      await from.lease.leaseGrant({ ID, TTL: 3_600n });
+      await from.put(`service/${ID}`, "up", ID);
+    }
+    const following = run("--prefix", "service/", "--follow");
+    await following.tells("following etcd");
+    await to.put("elsewhere", "", 2n);
+    for (const ID of [1n, 2n]) await from.lease.leaseRevoke({ ID });
+    following.signal("SIGINT");
+    expect(await following.end()).toMatchObject({ code: 0 });
+    await to.lease.leaseGrant({ ID: 1n, TTL: 60n });
+    expect(await to.contents()).toContain("elsewhere =  2");
+    await to.lease.leaseRevoke({ ID: 2n });
   });
 
   it("ends at a signal, also if nothing was written while it followed", async () => {
@@ -167,18 +186,31 @@ describe(`an import from a running ${sourceName}`, () => {
     expect(result.followed).toBe(0);
   });
 
-  it("copies all keys again when the changes that it missed are compacted", async () => {
+  it("copies random changes, although it is killed and then misses changes that are compacted", async () => {
+    const seed = Number(process.env.RSTORE_FAULTS_SEED ?? 1);
+    const workload = new RandomWorkload(from, "random/", new SeededRandom(seed));
+    await workload.run(100);
+    const killed = run("--follow");
+    await killed.tells("following etcd");
+    await workload.run(100);
+    killed.signal("SIGKILL");
+    await killed.end();
+    await workload.run(100);
+    expect(await run("--delete-extra").end()).toMatchObject({ code: 0 });
+
     const gate = await Gate.open();
     onTestFinished(() => gate.close());
     gate.leadTo(source.url);
     const following = new ImportRun(gate.url, endpoints, "--follow");
     await following.tells("following etcd");
     gate.cut();
+    await workload.run(100);
     await from.kv.deleteRange({ key: Buffer.from("old/3") });
     const { header } = await from.put("old/4", "changed");
     await from.kv.compact({ revision: header!.revision, physical: true });
     gate.heal();
     await following.tells("has compacted revision");
+    await workload.run(100);
     following.signal("SIGTERM");
     const { code, stderr } = await following.end();
     expect(code, stderr).toBe(0);

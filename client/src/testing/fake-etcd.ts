@@ -26,6 +26,8 @@ export class FakeEtcd {
   compacted = 0n;
   /** Runs before each answer to a range. */
   onRange: (request: RangeRequest) => unknown = () => {};
+  /** Runs before a watch is created. */
+  onWatch: () => unknown = () => {};
   /** Like etcd 3.5.7, answers a progress request before it sends the events. */
   isEarly = false;
 
@@ -95,6 +97,7 @@ export class FakeEtcd {
   }
 
   async *#watch(requests: AsyncIterable<WatchRequest>): AsyncGenerator<Response, void, undefined> {
+    await this.onWatch();
     let next = 0n;
     for await (const { requestUnion } of requests) {
       const header = { revision: this.revision };

@@ -15,7 +15,7 @@ const toEnd = Uint8Array.of(0);
 export interface EtcdKey {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** 0n: none. */
+  /** Unsigned, as in rstore. 0n: none. */
   readonly lease: bigint;
 }
 
@@ -82,7 +82,8 @@ export class EtcdRange {
   }
 
   name({ key, value, lease, createRevision, modRevision }: KeyValue): StoredKey {
-    return { key: key.subarray(this.prefix.length), value, lease, createRevision, modRevision };
+    const id = BigInt.asUintN(64, lease);
+    return { key: key.subarray(this.prefix.length), value, lease: id, createRevision, modRevision };
   }
 
   async #page(

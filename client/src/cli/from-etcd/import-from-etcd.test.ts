@@ -25,6 +25,15 @@ async function contents(): Promise<Record<string, string>> {
 }
 const textOf = (bytes: string) => Buffer.from(bytes.split(",").map(Number)).toString();
 
+/** The fake replica has no leases. This makes every lease exist, without keys. */
+function fakeLeases() {
+  const calls = LeaseCalls.prototype;
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(calls, "get").mockResolvedValue({ ttlMs: 60_000n, remainingMs: 60_000n, keys: [] });
+  vi.spyOn(calls, "revoke").mockResolvedValue({ revision: 1n, deleted: 0n });
+  return vi.spyOn(calls, "keepAliveAll").mockResolvedValue([60_000n]);
+}
+
 describe("keys with a lease in rstore", () => {
   beforeEach(async () => {
     from.put("a", "1");
@@ -107,11 +116,54 @@ test.each([[[]], [["--dry-run"]]])(
 test("an import fails if a lease has ended in rstore after its keys were compared", async () => {
   from.leases.add(7n);
   from.put("a", "1", 7n);
-  const renewals = vi.spyOn(LeaseCalls.prototype, "keepAliveAll");
-  onTestFinished(() => renewals.mockRestore());
-  renewals.mockResolvedValueOnce([60_000n]).mockResolvedValue([0n]);
+  fakeLeases().mockResolvedValueOnce([60_000n]).mockResolvedValue([0n]);
   const stderr = expect.stringContaining("a lease expired in rstore but not in etcd");
   expect(await run()).toMatchObject({ code: 1, stdout: "", stderr });
+});
+
+describe("when a follower misses changes and copies all keys again", () => {
+  /** Makes the changes while the import follows, and compacts them. */
+  async function runWith(change: () => unknown) {
+    const until = String(from.revision + 2n);
+    from.onWatch = async () => {
+      from.onWatch = () => {};
+      await change();
+      while (from.revision < BigInt(until)) from.put("a", "new");
+      from.compacted = from.revision;
+    };
+    return run("--until-revision", until);
+  }
+  beforeEach(() => from.put("a", "old"));
+
+  test("it replaces and deletes the keys that it has written", async () => {
+    from.put("b", "1");
+    expect(await runWith(() => from.delete("b"))).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "new" });
+  });
+
+  test.each(["a", "b"])("it keeps and names a key that a program has written to rstore (%s)", async (key) => {
+    const stderr = expect.stringContaining(`differ in the key "${key}"`);
+    expect(await runWith(() => clientOf([to]).put(key, "mine"))).toMatchObject({ code: 1, stderr });
+    expect(await contents()).toMatchObject({ [key]: "mine" });
+  });
+
+  test("it deletes the keys of a lease that it has copied and that has ended in etcd", async () => {
+    fakeLeases();
+    from.leases.add(7n);
+    from.put("lock/7", "", 7n);
+    const revoke = () => {
+      from.leases.delete(7n);
+      from.delete("lock/7");
+    };
+    expect(await runWith(revoke)).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "new" });
+  });
+});
+
+test("a dry run names a key that is empty without its prefix", async () => {
+  from.put("app/", "1");
+  const stderr = expect.stringMatching(/the key "app\/".*--dest-prefix/);
+  expect(await run("--prefix", "app/", "--dest-prefix", "", "--dry-run")).toMatchObject({ code: 2, stderr });
 });
 
 test("a dry run names values that a store with the default limit refuses", async () => {

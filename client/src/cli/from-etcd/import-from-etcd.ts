@@ -140,6 +140,7 @@ class EtcdImport {
           "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again";
         throw new CliError(exitCodes.error, message);
       }
+      await leases.revokeEnded();
       await this.#tellEnd(revision);
     } finally {
       ending.abort();
@@ -181,9 +182,13 @@ class EtcdImport {
   /** Throws if there are keys that can't be imported. Writes nothing. */
   async #check(revision: bigint): Promise<number> {
     const { options, mirror } = this.#parts;
-    const { keys, tooLong, extra } = await mirror.check(revision);
+    const { keys, tooLong, hasEmpty, extra } = await mirror.check(revision);
     if (tooLong.count > 0) {
       const message = `etcd has ${keysText(tooLong)}, longer than 1,024 bytes, the limit of rstore. Nothing was written: delete them, or select other keys with --prefix`;
+      throw new CliError(exitCodes.usage, message);
+    }
+    if (hasEmpty) {
+      const message = `etcd has the key "${printable(options.prefix, "utf8")}", which is empty without its prefix. Nothing was written: delete it, or give a --dest-prefix that is not empty`;
       throw new CliError(exitCodes.usage, message);
     }
     if (extra.count > 0 && !options.deleteExtra) {

@@ -24,6 +24,8 @@ export class LeaseCopies {
   readonly #etcd: EtcdClient;
   readonly #rstore: LeaseCalls;
   readonly #copies = new Map<bigint, Copy>();
+  /** Copies whose originals have ended, until they have expired in rstore. */
+  readonly #ended = new Map<bigint, Copy>();
   readonly #beginning = new Map<bigint, Promise<boolean>>();
   /** Both sides have the same leases. Renewing them would keep those of ended programs alive. */
   readonly #isSameStore: boolean;
@@ -49,6 +51,11 @@ export class LeaseCopies {
     const beginning = this.#begin(id).finally(() => this.#beginning.delete(id));
     this.#beginning.set(id, beginning);
     return beginning;
+  }
+
+  /** Whether this import has copied the lease. The original may have ended since. */
+  hasCopied(id: bigint): boolean {
+    return this.#copies.has(id) || this.#ended.has(id);
   }
 
   /** Whether rstore lacked the copy after a moment. Keys that were attached to it before are gone. */
@@ -79,6 +86,10 @@ export class LeaseCopies {
   async tend(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const nowMs = performance.now();
+      for (const [id, { ttlMs, renewedMs }] of this.#ended) {
+        // Leases last longer than their TTL while rstore has no leader.
+        if (nowMs - renewedMs > 2 * ttlMs) this.#ended.delete(id);
+      }
       await this.#renew(({ ttlMs, renewedMs }) => nowMs - renewedMs > ttlMs / renewalsPerTtl);
       await pause(tendEveryMs, undefined, { signal }).catch(() => {});
     }
@@ -87,6 +98,23 @@ export class LeaseCopies {
   /** Renews all copies now. */
   renewAll(): Promise<void> {
     return this.#renew(() => true);
+  }
+
+  /** Revokes copies without keys whose originals have ended. A program that starts may grant the same id again. */
+  async revokeEnded(): Promise<void> {
+    const ids = [...this.#ended.keys()];
+    for (let at = 0; at < ids.length; at += renewalsMax) {
+      await Promise.all(ids.slice(at, at + renewalsMax).map((id) => this.#revokeIfUnused(id)));
+    }
+  }
+
+  async #revokeIfUnused(id: bigint): Promise<void> {
+    try {
+      if ((await this.#rstore.get(id, true)).keys.length === 0) await this.#rstore.revoke(id);
+    } catch (error) {
+      // The copy has expired, or will expire by itself.
+      if (!(error instanceof RstoreError)) throw error;
+    }
   }
 
   async #begin(id: bigint): Promise<boolean> {
@@ -107,6 +135,7 @@ export class LeaseCopies {
         ttlMs = Number(await this.#rstore.keepAlive(id));
       }
     }
+    this.#ended.delete(id);
     this.#copies.set(id, { ttlMs, renewedMs: askedMs, missedMs });
     return true;
   }
@@ -117,8 +146,7 @@ export class LeaseCopies {
       const ids = due.slice(at, at + renewalsMax);
       const areThere = await Promise.all(ids.map((id) => this.exists(id)));
       const alive = ids.filter((_, i) => areThere[i]);
-      // The watch reports the deletion of their keys.
-      for (const id of ids) if (!alive.includes(id)) this.#copies.delete(id);
+      for (const id of ids) if (!alive.includes(id)) this.#end(id);
       if (alive.length === 0) continue;
       const renewedMs = performance.now();
       const ttls = await this.#rstore.keepAliveAll(alive);
@@ -130,10 +158,17 @@ export class LeaseCopies {
     }
   }
 
+  /** Stops the renewals of a copy. The watch reports the deletion of its keys. */
+  #end(id: bigint): void {
+    const copy = this.#copies.get(id);
+    if (copy !== undefined) this.#ended.set(id, copy);
+    this.#copies.delete(id);
+  }
+
   /** The granted TTL; 0 if the lease does not exist in etcd. */
   async #ttlMs(id: bigint): Promise<number> {
     const { TTL, grantedTTL } = await this.#etcd.call((options) =>
-      this.#etcd.lease.leaseTimeToLive({ ID: id }, options),
+      this.#etcd.lease.leaseTimeToLive({ ID: BigInt.asIntN(64, id) }, options),
     );
     return TTL < 0n ? 0 : Number(grantedTTL) * 1_000;
   }

@@ -14,7 +14,10 @@ test.each([
     for (const key of ["a", "b"]) yield { key: Buffer.from(key), value: Buffer.from("1"), lease: 7n };
   }
   const puts: string[] = [];
-  const keyspace = { scan: keys, put: async (key: Buffer) => puts.push(key.toString()) };
+  const keyspace = {
+    scan: keys,
+    put: async (key: Buffer) => ({ revision: BigInt(puts.push(key.toString())) }),
+  };
   const leases = new LeaseCopies(
     { call: async () => ({ TTL: 60n, grantedTTL: 60n }) } as unknown as EtcdClient,
     { keepAlive: async () => ttlMs, grant: async () => ({ ttlMs: 60_000n }) } as unknown as LeaseCalls,

@@ -8,6 +8,7 @@ import { CliError, exitCodeFrom } from "../exit-codes.ts";
 import type { EtcdKey, EtcdRange, StoredKey } from "./etcd-range.ts";
 import type { LeaseCopies } from "./lease-copies.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
+import { OwnRevisions } from "./own-revisions.ts";
 import { QueueOrder } from "./queue-order.ts";
 
 /** Limit of rstore. */
@@ -37,6 +38,16 @@ export interface Counts {
   deleted: number;
 }
 
+export interface Check {
+  /** Keys in etcd. */
+  readonly keys: number;
+  readonly tooLong: KeyList;
+  /** Whether a key would be empty in rstore. */
+  readonly hasEmpty: boolean;
+  /** Keys of rstore alone, without a lease. */
+  readonly extra: KeyList;
+}
+
 export interface Comparison {
   /** Keys in etcd. */
   readonly keys: number;
@@ -62,6 +73,7 @@ export interface MirrorOptions {
 export class Mirror {
   readonly #options: MirrorOptions;
   readonly #rstore: Keyspace;
+  readonly #own = new OwnRevisions();
 
   constructor(options: MirrorOptions) {
     this.#options = options;
@@ -73,17 +85,20 @@ export class Mirror {
   }
 
   /** Finds keys that prevent an import. Reads no values. */
-  async check(revision: bigint): Promise<{ keys: number; tooLong: KeyList; extra: KeyList }> {
+  async check(revision: bigint): Promise<Check> {
     const { range, destination } = this.#options;
     const [tooLong, extra] = [new KeyList(), new KeyList()];
     let keys = 0;
+    let hasEmpty = false;
     for await (const { key, left, right } of this.#sides(revision, { keysOnly: true })) {
+      if (right !== undefined) this.#own.addFound(right.modRevision);
       if (left !== undefined) keys++;
       // The copy of a lease may outlive the original, and its keys with it.
       else if (right?.lease === undefined) extra.add(destination, key);
       if (destination.length + key.length > keyMaxBytes) tooLong.add(range.prefix, key);
+      hasEmpty ||= destination.length + key.length === 0;
     }
-    return { keys, tooLong, extra };
+    return { keys, tooLong, hasEmpty, extra };
   }
 
   /** Finds keys that a store with the default limit refuses for the size of their values. */
@@ -97,8 +112,9 @@ export class Mirror {
   }
 
   /**
-   * Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. A key stays if etcd does
-   * not have its lease either: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
+   * Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. Keys that other programs
+   * have written since the check stay as they are. So does a key whose lease this import has not copied and etcd does
+   * not have: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
    */
   async copy(revision: bigint, shown: (keys: number, total: number) => void): Promise<Counts> {
     const { deleteExtra, leases } = this.#options;
@@ -123,7 +139,9 @@ export class Mirror {
         shown(counts.keys, total);
         const isThere = isSame(sides);
         if (isThere && left?.lease === 0n) continue;
-        if (left === undefined && !deleteExtra && (await hasEnded(right))) continue;
+        if (!isThere && right !== undefined && !this.#own.has(right.modRevision)) continue;
+        const mayStay = left === undefined && !deleteExtra && !leases.hasCopied(right?.lease ?? 0n);
+        if (mayStay && (await hasEnded(right))) continue;
         const change = left ?? { key, value: noBytes, lease: 0n };
         await window.add(counts.keys, { ...change, isDeleted: left === undefined, isThere });
       }
@@ -194,8 +212,12 @@ export class Mirror {
     try {
       // etcd has deleted the keys of an expired lease.
       const isGone = isDeleted || (lease !== 0n && !(await leases.ensure(lease)));
-      if (isGone) await this.#rstore.delete(key, { timeoutMs });
-      else await this.#rstore.put(key, value, { timeoutMs, ...(lease !== 0n && { lease }) });
+      if (isGone) {
+        await this.#rstore.delete(key, { timeoutMs });
+        return;
+      }
+      const { revision } = await this.#rstore.put(key, value, { timeoutMs, ...(lease !== 0n && { lease }) });
+      this.#own.addWritten(revision);
     } catch (error) {
       if (!(error instanceof RstoreError)) throw error;
       if (error.reason !== "lease-not-found") {

@@ -19,7 +19,10 @@ export class QueueOrder {
     const { key, lease } = original;
     if (lease === 0n) return;
     const name = Buffer.from(key).toString("latin1");
-    const id = [lease.toString(16), lease.toString(10)].find((digits) => name.endsWith(digits));
+    // Go prints a negative id with its sign, and Rust as an unsigned number.
+    const id = [BigInt.asIntN(64, lease), lease]
+      .flatMap((number) => [number.toString(16), number.toString(10)])
+      .find((digits) => name.endsWith(digits));
     if (id === undefined) return;
     const queue = mapKeyFrom(key.subarray(0, -id.length));
     const places = this.#queues.get(queue) ?? [];
