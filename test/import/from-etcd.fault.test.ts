@@ -186,6 +186,13 @@ describe(`an import from a running ${sourceName}`, () => {
     expect(result.followed).toBe(0);
   });
 
+  it("reports no success when its terminal closes, since the programs may still use etcd", async () => {
+    const following = run("--follow");
+    await following.tells("following etcd");
+    following.signal("SIGHUP");
+    expect(await following.end()).toMatchObject({ code: null });
+  });
+
   it("copies random changes, although it is killed and then misses changes that are compacted", async () => {
     const seed = Number(process.env.RSTORE_FAULTS_SEED ?? 1);
     const workload = new RandomWorkload(from, "random/", new SeededRandom(seed));

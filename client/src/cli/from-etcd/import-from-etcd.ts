@@ -300,7 +300,8 @@ class EtcdImport {
           },
         );
       },
-      ["SIGINT", "SIGTERM", "SIGHUP"],
+      // Not SIGHUP: a terminal that closes does not mean that the programs are stopped.
+      ["SIGINT", "SIGTERM"],
     );
     return release;
   }
