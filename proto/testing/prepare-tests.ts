@@ -1,3 +1,5 @@
+import { realpathSync } from "node:fs";
+import { tmpdir } from "node:os";
 import type { TestUserConfig } from "vitest/config";
 
 /** The settings of vitest that all packages share. */
@@ -41,6 +43,8 @@ export function prepareTests(): void {
     );
   }
   for (const name of Object.keys(process.env)) if (!isPassedToTests(name)) delete process.env[name];
+  // Programs print the real path of their folder, and tests compare it with the path that they gave.
+  process.env.TMPDIR = realpathSync(tmpdir());
   // curl and gRPC would call a proxy for the tests' replicas. Tests that install packages may need the proxy.
   const direct = [process.env.no_proxy ?? process.env.NO_PROXY, "localhost,127.0.0.1,::1"];
   process.env.no_proxy = process.env.NO_PROXY = direct.filter(Boolean).join(",");

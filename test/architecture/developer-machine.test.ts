@@ -1,9 +1,10 @@
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
-import { isPassedToTests } from "@rstore/proto/testing/prepare-tests";
+import { isPassedToTests, prepareTests } from "@rstore/proto/testing/prepare-tests";
 import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { isTest, loadSources, readRepositoryFile, repositoryRoot } from "./source-tree.ts";
 
@@ -30,6 +31,18 @@ describe("the variables of a developer's shell", () => {
     // Only .ci/kubernetes reads RSTORE_KUBE.
     expect([...read, ...documented].filter((name) => !isPassedToTests(name))).toEqual(["RSTORE_KUBE"]);
   });
+});
+
+it("tests get the real path of a temporary folder that is a symbolic link, as on macOS", () => {
+  const folder = scratchDirectory("linked");
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    removeScratch(folder);
+  });
+  symlinkSync(folder, join(folder, "link"));
+  vi.stubEnv("TMPDIR", join(folder, "link"));
+  prepareTests();
+  expect(tmpdir()).toBe(folder);
 });
 
 it("turbo repeats cached tests when a document that they read has changed", () => {
