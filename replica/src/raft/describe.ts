@@ -18,7 +18,9 @@ const DATA_MAX_CHARACTERS = 32;
 
 /** Formats the core's data for logs and transcripts. A position is term/index; ids are hexadecimal. */
 export function describeMember(id: MemberId): string {
-  return id === NO_MEMBER ? "none" : id.toString(16);
+  if (id === NO_MEMBER) return "none";
+  // Real ids are random, and have 16 digits everywhere. The small ids of transcripts stay short.
+  return id.toString(16).padStart(id > 0xffff_ffffn ? 16 : 0, "0");
 }
 
 function describeMembers(ids: readonly MemberId[]): string {

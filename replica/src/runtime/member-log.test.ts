@@ -36,6 +36,13 @@ async function write(member: Member, type: "put" | "compact"): Promise<void> {
   await member.writes.write([operation], { deadlineMs: soon(), forward: false });
 }
 
+test("a configuration in the log has the leading zero of a member's id, so that a search finds it", () => {
+  const voters = [0x0123_4567_89ab_cdefn];
+  const configuration = { voters, outgoing: [], learners: [], learnersNext: [], context: new Uint8Array(0) };
+  new MemberLog(log, { term: 1n, compactedRevision: 0n }).configurationChanged({ index: 7n, configuration });
+  expect(linesOf("raft.configuration")).toMatchObject([{ configuration: "(0123456789abcdef)@7" }]);
+});
+
 test("the log contains identity, cluster, configuration and role of a new cluster's first member", async () => {
   await leads(60_000, async () => {});
   expect(lines.map(({ msgId }) => msgId).filter((id) => id !== "raft.role")).toEqual([
