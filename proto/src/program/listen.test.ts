@@ -60,4 +60,9 @@ test("an address that can't be used is in the error, with brackets for IPv6", as
     reason: "invalidConfiguration",
     message: expect.stringContaining("[2001:db8::1]:1 for clients is not an address"),
   });
+  const unresolved = listen(refusing("EAI_AGAIN", ["a.example"]), { host: "a.example", port: 1 }, "clients");
+  await expect(unresolved).rejects.toMatchObject({
+    reason: "invalidConfiguration",
+    message: expect.stringContaining("a.example:1 for clients can't be resolved"),
+  });
 });

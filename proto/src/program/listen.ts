@@ -69,6 +69,11 @@ function listenError(
     case "EAFNOSUPPORT":
     case "ENOTFOUND":
       return failed("invalidConfiguration", `${where} for ${purpose} is not an address of this machine`);
+    case "EAI_AGAIN":
+      return failed(
+        "invalidConfiguration",
+        `${where} for ${purpose} can't be resolved, because no name server answers; try again, or give an IP address`,
+      );
     case "EACCES":
       return failed("invalidConfiguration", `${where} for ${purpose} is not allowed to this user`);
     default:
