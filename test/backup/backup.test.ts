@@ -121,6 +121,8 @@ describe("a cluster of three", () => {
         (await listed()).some((backup) => backup.revision >= Number(revision)),
       );
     };
+    // The reader of its output ends, as journald does when it restarts. The backups must go on.
+    follow.child.stdout.destroy();
     await reached((await client.put("first", "1")).revision);
     const leader = await cluster().leader();
     await leader.kill();

@@ -24,6 +24,8 @@ export interface CliIo {
   readonly stderr: Writable & { readonly isTTY?: boolean };
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
+  /** Keeps the command running when the reader of its standard output ends. */
+  readonly outliveReader?: () => void;
 }
 
 export interface GlobalOptions {

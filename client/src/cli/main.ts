@@ -2,11 +2,14 @@ import { exactArguments } from "./exact-arguments.ts";
 import { podVariables } from "./pod-access.ts";
 import { run } from "./program.ts";
 
+let endsWithReader = true;
 // It is no error if the reader closes the pipe, as in `rstore range | head`. A full disk is an error.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code === "EPIPE") process.exit(0);
-  process.stderr.write(`rstore: can't write the output: ${error.message}\n`);
-  process.exit(1);
+  if (error.code !== "EPIPE") {
+    process.stderr.write(`rstore: can't write the output: ${error.message}\n`);
+    process.exit(1);
+  }
+  if (endsWithReader) process.exit(0);
 });
 // If standard error is closed, errors can't be reported.
 process.stderr.on("error", () => {});
@@ -33,6 +36,9 @@ process.exitCode = await run(exactArguments(process.argv.slice(2), { pids, throu
   stderr: process.stderr,
   env: process.env,
   cwd: currentFolder(),
+  outliveReader() {
+    endsWithReader = false;
+  },
 });
 
 /** Absolute paths work in a folder that was deleted, too. */

@@ -101,6 +101,8 @@ async function follow(
   options: Omit<FollowOptions, "state">,
   statusAddress: ListenAddress | undefined,
 ): Promise<void> {
+  // Its output is only a log. The backups go on when journald restarts.
+  context.io.outliveReader?.();
   const { FollowState } = await import("./follow-state.ts");
   const state = new FollowState();
   const { serveStatus } = await import("./status-server.ts");
