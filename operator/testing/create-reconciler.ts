@@ -1,4 +1,5 @@
-import { Reconciler, type ReconcilerParts } from "../src/controller/reconcile.ts";
+import { Reconciler } from "../src/controller/reconcile.ts";
+import type { ReconcilerParts } from "../src/controller/reconciler-parts.ts";
 import { EventRecorder } from "../src/kube/event-recorder.ts";
 import type { QueueClock } from "../src/kube/work-queue.ts";
 import { createLogger } from "../src/log.ts";

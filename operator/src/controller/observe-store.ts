@@ -1,0 +1,144 @@
+import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
+import { drawClusterId } from "../member/member-id.ts";
+import type { ActContext } from "../platform/kubernetes/act-context.ts";
+import { keepBackup } from "../platform/kubernetes/backup/keep-backup.ts";
+import { withRestore } from "../platform/kubernetes/backup/restore-container.ts";
+import { findDrift } from "../platform/kubernetes/find-drift.ts";
+import { LiveObject } from "../platform/kubernetes/live-object.ts";
+import { memberIn } from "../platform/kubernetes/names.ts";
+import { observe, replicaAddress } from "../platform/kubernetes/observe.ts";
+import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
+import { readStoreObjects, type StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
+import { restartRequest } from "../platform/kubernetes/restart-request.ts";
+import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
+import type { Store } from "../platform/kubernetes/store.ts";
+import { withRoomForQuota } from "../platform/kubernetes/store-quota.ts";
+import { StepOutdatedError } from "../platform/step-outdated-error.ts";
+import { removeFinalizer } from "./finalizer.ts";
+import { grantAccess } from "./grant-access.ts";
+import { findLostFields, findOldDefinition, type LostFields } from "./lost-fields.ts";
+import type { ReconcilerParts } from "./reconciler-parts.ts";
+import { resolvedImage } from "./resolved-image.ts";
+import { objectOf } from "./resource-ref.ts";
+import { secureStore } from "./secure-store.ts";
+import type { StoreMemory } from "./store-memories.ts";
+import { nameOf } from "./store-memories.ts";
+
+export type Observed = ActContext & {
+  /** Of the replicas, if all have the same. */
+  readonly version: string | undefined;
+  readonly lostFields: LostFields | undefined;
+};
+
+/**
+ * A later step needs a new plan. Together with the longest duration of a call, this is well below the time after
+ * which a latched step without an effect counts as not taken.
+ */
+const planLivesMs = 60_000;
+
+/**
+ * Collects the input of the plan. On the way it keeps the certificates, the pod for backups and `spec.access`.
+ * @param read objects from an earlier reconcile that are still current; absent: they are read now
+ */
+export async function observeStore(
+  parts: ReconcilerParts,
+  memory: StoreMemory,
+  of: Store,
+  resource: ReplicatedStore,
+  read?: StoreObjects,
+): Promise<Observed> {
+  const { client, images, operator, nowMs, events, log, addressOf = replicaAddress } = parts;
+  const { outages, readEvents, removed, handovers, applied } = memory;
+  const plannedMs = nowMs();
+  const status = new StatusWriter(client, resource, (field) => {
+    memory.droppedField = field;
+  });
+  const image = resolvedImage(of.spec, status.current.image, images);
+  const objects = read ?? (await readStoreObjects(client, of, resource));
+  const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
+  const acting = { client, nowMs: plannedMs, assertMayAct };
+  const lostFields = findLostFields(of, objects);
+  const { store, findings } = await secureStore(
+    { ...acting, store: lostFields === undefined ? of : { ...of, spec: { ...of.spec, paused: true } } },
+    { objects, isResting: read !== undefined, addressOf, image: image.resolved },
+    memory,
+  );
+  const { template, hash } = buildPodTemplate(
+    withRoomForQuota(store, objects),
+    image.resolved,
+    // While the StatefulSet is recreated, its pods have its template.
+    objects.statefulSet?.spec?.template ?? [...objects.pods.values()][0],
+    restartRequest(objects),
+  );
+  const { authority } = memory;
+  const backup = await keepBackup(
+    { ...acting, store, operator, applied, status, template, authority, isResting: read !== undefined },
+    memory.backup,
+  );
+  memory.backup = backup.memory;
+  const known = {
+    store,
+    objects,
+    operator,
+    applied,
+    wanted: { template: withRestore(store, status.current, template), hash },
+    statefulSet: new LiveObject(objects.statefulSet),
+  };
+  const drift = findDrift(known);
+  const {
+    version: running,
+    securePods,
+    readPlaces,
+    ...observation
+  } = await observe({
+    client,
+    store,
+    objects,
+    wantedHash: hash,
+    drift: drift.map(({ object }) => object),
+    outages,
+    readEvents,
+    readPlaces: memory.readPlaces,
+    isResting: read !== undefined,
+    othersBudgets: parts.watches?.othersBudgets(store.namespace) ?? [],
+    removed,
+    handovers,
+    isChangeRefused: memory.isChangeRefused,
+    nowMs: plannedMs,
+    drawnClusterId: drawClusterId(),
+    addressOf,
+    administrator: memory.certificates?.administrator,
+    findings: [...findOldDefinition(lostFields, memory.droppedField), ...findings, ...backup.findings],
+    strangerMet: (slot, { name, peerUrl }) => {
+      log.record("replica.stranger", { store: nameOf(store), slot, name, peerUrl });
+    },
+  });
+  memory.securePods = securePods;
+  memory.readPlaces = readPlaces;
+  const input = await grantAccess(
+    { ...acting, store, observation, log, pods: objects.pods.values() },
+    memory,
+  );
+  return {
+    ...known,
+    ...observation,
+    input,
+    client,
+    budget: new LiveObject(objects.budget),
+    drift,
+    status,
+    version: running,
+    lostFields,
+    removed,
+    handovers,
+    memberIn: (slot) => memberIn(store, slot),
+    assertMayAct,
+    event: (event) => events.record(objectOf(resource), { ...event, action: event.reason }),
+    removeFinalizer: () => removeFinalizer(client, store, resource),
+  };
+}
+
+function assertPlanIsValid({ mayAct, nowMs }: ReconcilerParts, plannedMs: number): void {
+  if (!mayAct()) throw new StepOutdatedError("another operator may be the leader by now");
+  if (nowMs() - plannedMs > planLivesMs) throw new StepOutdatedError("the plan is too old");
+}
