@@ -14,33 +14,23 @@ import type { World } from "../world.ts";
  * operator starts anew, and the right definition brings the field back.
  */
 export async function keepsWhatOldDefinitionHides(world: World): Promise<void> {
-  const old = await releasedDefinition();
   await Site.use(world, "definition", {}, async (site) => {
-    const { kubectl, admin } = world;
-    const { namespace, store: name } = site;
     const operator = await site.startOperator();
     const spec = { replicas: 1, tls: { clients: "Optional" } } as const;
     await site.apply(spec);
     const { clusterId } = await site.settled(1);
     await site.write("before");
-    const generation = async () =>
-      (await admin.read<V1StatefulSet>("statefulsets", { namespace, name }))?.metadata?.generation;
-    const before = await generation();
+    const before = await statefulSetGeneration(world, site);
 
-    site.audit.mayBeWrong = /fieldValidation=Strict/;
-    await kubectl.applyText(old);
-    try {
-      await eventually("the API server to hide the field", async () => !("tls" in (await site.read()).spec));
+    await withReleasedDefinition(world, site, async () => {
       await refuses(operator);
-      const events = await admin.list<EventsV1Event>("events", namespace);
+      const events = await world.admin.list<EventsV1Event>("events", site.namespace);
       expect(events.find(({ reason }) => reason === "OldDefinition")?.note).toMatch(/hides spec\.tls\./);
       await operator.kill();
       await refuses(await site.startOperator("anew"));
-    } finally {
-      await kubectl.apply(customResourceDefinition());
-    }
+    });
     await eventually("the field to be back", async () => "tls" in (await site.read()).spec);
-    expect(await generation()).toBe(before);
+    expect(await statefulSetGeneration(world, site)).toBe(before);
     await site.apply({ ...spec, replicas: 3 });
     expect(await site.expectWhole(3)).toMatchObject({ clusterId });
   });
@@ -51,26 +41,16 @@ export async function keepsWhatOldDefinitionHides(world: World): Promise<void> {
  * store keeps its TLS until its manifest is applied again.
  */
 export async function pausesStoreThatLostFields(world: World): Promise<void> {
-  const old = await releasedDefinition();
   await Site.use(world, "lost-fields", {}, async (site) => {
-    const { kubectl, admin } = world;
-    const { namespace, store: name } = site;
     await site.startOperator();
     const spec = { replicas: 1, tls: { clients: "Optional" }, auditLog: "Keys" } as const;
     await site.apply(spec);
     await site.settled(1);
-    const generation = async () =>
-      (await admin.read<V1StatefulSet>("statefulsets", { namespace, name }))?.metadata?.generation;
-    const before = await generation();
+    const before = await statefulSetGeneration(world, site);
 
-    site.audit.mayBeWrong = /fieldValidation=Strict/;
-    await kubectl.applyText(old);
-    try {
-      await eventually("the API server to hide the field", async () => !("tls" in (await site.read()).spec));
-      await kubectl.run("annotate", "--namespace", namespace, "rstore", name, "note=edited");
-    } finally {
-      await kubectl.apply(customResourceDefinition());
-    }
+    await withReleasedDefinition(world, site, async () => {
+      await world.kubectl.run("annotate", "--namespace", site.namespace, "rstore", site.store, "note=edited");
+    });
     const isReported = async () => (await site.read()).status?.summary === "OldDefinition";
     await eventually("the loss to be reported", isReported, { timeoutMs: settleMs });
     const { status } = await site.read();
@@ -78,14 +58,39 @@ export async function pausesStoreThatLostFields(world: World): Promise<void> {
 
     await site.apply(spec);
     expect((await site.settled(1)).lostFields).toBeUndefined();
-    expect(await generation()).toBe(before);
+    expect(await statefulSetGeneration(world, site)).toBe(before);
   });
 }
 
-async function releasedDefinition(): Promise<string> {
+/** Runs `use` while the definition of 0.1.0 is installed and hides `spec.tls` of the store. */
+async function withReleasedDefinition(
+  { kubectl }: World,
+  site: Site,
+  use: () => Promise<void>,
+): Promise<void> {
   const released = checkOutReleased();
   if (released === undefined) throw new Error("this checkout has no history: fetch all commits");
-  return helm("template", "old", join(released, "charts/rstore"), "--show-only=templates/crd.yaml");
+  const old = await helm(
+    "template",
+    "old",
+    join(released, "charts/rstore"),
+    "--show-only=templates/crd.yaml",
+  );
+  site.audit.mayBeWrong = /fieldValidation=Strict/;
+  await kubectl.applyText(old);
+  try {
+    await eventually("the API server to hide the field", async () => !("tls" in (await site.read()).spec));
+    await use();
+  } finally {
+    await kubectl.apply(customResourceDefinition());
+  }
+}
+
+async function statefulSetGeneration(
+  { admin }: World,
+  { namespace, store: name }: Site,
+): Promise<number | undefined> {
+  return (await admin.read<V1StatefulSet>("statefulsets", { namespace, name }))?.metadata?.generation;
 }
 
 /** Waits until the operator has said that it leaves the store as it is. */
