@@ -1,6 +1,10 @@
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import type { Certified } from "./next-certificate.ts";
-import { isIssuedBy, parsed, splitCertificates } from "./store-certificates.ts";
+import { CLOCKS_DIFFER_MS, parsed, splitCertificates } from "./store-certificates.ts";
+
+const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+
+type Certificates = readonly X509Certificate[];
 
 interface Demands {
   /** The host name of the store's Service. */
@@ -26,19 +30,62 @@ export function serverCertificateRefusal(
     const wildcard = lacking.replace(/^[^.]+/, "*");
     return `tls.crt is not valid for ${lacking}, at which clients call a replica: add ${wildcard}`;
   }
-  const endsMs = Date.parse(own.validTo);
-  if (endsMs <= nowMs) return `tls.crt expired at ${new Date(endsMs).toISOString()}`;
+  // A certificate without extended key usages is for all of them.
+  if (own.keyUsage?.includes(SERVER_AUTH) === false) {
+    return "tls.crt is not for servers: have it issued with the extended key usage serverAuth";
+  }
+  const untimely = timeRefusal(own, nowMs);
+  if (untimely !== undefined) return `tls.crt ${untimely}`;
   if (ca === "") return "ca.crt is missing: add the root authority of tls.crt, which clients shall trust";
-  return isTrustedBy(cert, ca)
-    ? undefined
+  return chainRefusal(own, { sent: certificatesIn(cert), trusted: certificatesIn(ca) }, nowMs);
+}
+
+function timeRefusal({ validFromDate, validToDate }: X509Certificate, nowMs: number): string | undefined {
+  if (validToDate.getTime() <= nowMs) return `expired at ${validToDate.toISOString()}`;
+  const isEarly = nowMs + CLOCKS_DIFFER_MS < validFromDate.getTime();
+  return isEarly ? `is not valid before ${validFromDate.toISOString()}` : undefined;
+}
+
+/** Clients need a chain of valid certificates to a root in `ca.crt`. For OpenSSL an intermediate authority there is not enough. */
+function chainRefusal(
+  own: X509Certificate,
+  { sent, trusted }: Record<"sent" | "trusted", Certificates>,
+  nowMs: number,
+): string | undefined {
+  const all = [...trusted, ...sent];
+  const isTrusted = ({ raw }: X509Certificate): boolean => trusted.some((one) => one.raw.equals(raw));
+  const isRoot = (one: X509Certificate): boolean => isTrusted(one) && isSelfSigned(one);
+  const valid = all.filter((one) => timeRefusal(one, nowMs) === undefined);
+  if (withAuthorities(own, valid).some(isRoot)) return undefined;
+  const chain = withAuthorities(own, all);
+  for (const one of chain) {
+    const untimely = timeRefusal(one, nowMs);
+    if (untimely !== undefined) return `the authority ${one.subject} ${untimely}`.replaceAll("\n", ", ");
+  }
+  return chain.some(isTrusted)
+    ? "ca.crt lacks the root authority of tls.crt: add it, because clients such as rstore don't trust an intermediate authority alone"
     : "no authority in ca.crt has issued tls.crt: add its root to ca.crt, and intermediate authorities to tls.crt";
 }
 
-/** Whether a certificate of the chain is in `ca`, or was issued by one that is. */
-function isTrustedBy(chain: string, ca: string): boolean {
-  const readable = (pem: string) => splitCertificates(pem).flatMap((one) => parsed(one)?.toString() ?? []);
-  const trusted = readable(ca);
-  return readable(chain).some((cert) => trusted.some((one) => one === cert || isIssuedBy(cert, one)));
+/** The certificate, its issuers among the candidates, their issuers, and so on. */
+function withAuthorities(own: X509Certificate, candidates: Certificates): Certificates {
+  const found = new Set([own]);
+  // The loop also visits the certificates that it adds.
+  for (const one of found) {
+    for (const issuer of candidates) {
+      if (one.checkIssued(issuer) && one.verify(issuer.publicKey)) found.add(issuer);
+    }
+  }
+  return [...found];
+}
+
+/** `checkIssued` would refuse a server's certificate, which may not sign others. */
+function isSelfSigned(certificate: X509Certificate): boolean {
+  return certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
+}
+
+function certificatesIn(pem: string): Certificates {
+  return splitCertificates(pem).flatMap((one) => parsed(one) ?? []);
 }
 
 function isKeyOf(certificate: X509Certificate, key: string): boolean {

@@ -195,7 +195,7 @@ const degraded = {
   },
   ServerCertificateMissing: {
     meaning:
-      "The Secret in `spec.tls.serverCertificate.secretName` is missing or incomplete, or its certificate has expired, lacks a host, or is not of an authority in `ca.crt`. The operator keeps the pods and the authority for clients as they are. But pods that already mount this Secret use its files, at the latest when they restart.",
+      "The Secret in `spec.tls.serverCertificate.secretName` is missing or incomplete, or clients would refuse its certificate. The certificate must be valid now, be for servers, name the hosts, and have a valid chain to a root in `ca.crt`. The operator keeps the pods and the authority for clients as they are. But pods that already mount this Secret use its files, at the latest when they restart.",
     action:
       "Correct what the message names. The Secret has `tls.crt`, `tls.key` and `ca.crt`. Or leave the name out: the operator then issues a certificate.",
   },

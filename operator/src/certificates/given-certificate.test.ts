@@ -1,0 +1,60 @@
+import { generateKeyPairSync } from "node:crypto";
+import type { Issued } from "@rstore/proto/certificates/issue";
+import { type OpensslRequest, opensslAuthority } from "@rstore/proto/testing/test-authority";
+import { expect, it } from "vitest";
+import { serverCertificateRefusal } from "./given-certificate.ts";
+
+const dayMs = 86_400_000;
+
+function issue(request: OpensslRequest): Issued {
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  return opensslAuthority({
+    key: privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
+    ...request,
+  });
+}
+
+const ofServer = ["subjectAltName=DNS:demo.shop", "keyUsage=digitalSignature"];
+const root = issue({ name: "root" });
+const middle = issue({ name: "middle", issuer: root });
+const server = issue({ name: "demo", issuer: middle, extensions: ofServer });
+// Earlier certificates of the same authorities.
+const oldRoot = issue({ name: "root", key: root.key, days: 1 });
+const oldMiddle = issue({ name: "middle", key: middle.key, issuer: root, days: 1 });
+const selfSigned = issue({ name: "demo", extensions: ofServer });
+const withUsage = (usage: string): Issued =>
+  issue({ name: "demo", issuer: root, extensions: [...ofServer, `extendedKeyUsage=${usage}`] });
+
+function refusal(chain: readonly Issued[], trusted: readonly Issued[], days = 2): string | undefined {
+  const pem = (all: readonly Issued[]): string => all.map(({ cert }) => cert).join("");
+  const given = { cert: pem(chain), key: chain[0]!.key, ca: pem(trusted) };
+  const nowMs = Date.now() + days * dayMs;
+  return serverCertificateRefusal(given, { host: "demo.shop", replicaHosts: [], nowMs });
+}
+
+it.each([
+  ["the intermediate authority in tls.crt", [server, middle], [root]],
+  ["the intermediate authority in ca.crt", [server], [middle, root]],
+  ["the root in both files", [server, middle, root], [root]],
+  ["an expired root beside its successor", [server, middle], [oldRoot, root]],
+  ["its own signature", [selfSigned], [selfSigned]],
+  ["the usages of servers and clients", [withUsage("clientAuth,serverAuth")], [root]],
+])("accepts a certificate with %s", (_, chain, trusted) => {
+  expect(refusal(chain, trusted)).toBeUndefined();
+});
+
+it.each([
+  ["no root in ca.crt", [server, middle], [middle], "ca.crt lacks the root authority"],
+  ["the root only in tls.crt", [server, middle, root], [middle], "ca.crt lacks the root authority"],
+  ["the root in place of its issuer", [server, root], [root], "no authority in ca.crt has issued"],
+  ["an expired intermediate authority", [server, oldMiddle], [root], "CN=middle expired at"],
+  ["an expired root", [server, middle], [oldRoot], "CN=root expired at"],
+  ["only the usage of clients", [withUsage("clientAuth")], [root], "is not for servers"],
+])("refuses a certificate with %s, as clients do", (_, chain, trusted, words) => {
+  expect(refusal(chain, trusted)).toContain(words);
+});
+
+it("refuses a certificate that is not valid yet, unless the clocks can differ that much", () => {
+  expect(refusal([server, middle], [root], -1)).toContain("tls.crt is not valid before");
+  expect(refusal([server, middle], [root], -0.01)).toBeUndefined();
+});
