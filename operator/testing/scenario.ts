@@ -47,7 +47,7 @@ export interface SlotScenario {
   /** There is no storage class of this name. */
   readonly missingClass?: string;
   readonly missingLabels?: string;
-  /** `none`, `deleting`, or a waiting reason. */
+  /** `none`, `deleting`, a waiting reason, or `deleting` and a waiting reason. */
   readonly replica?: string;
   readonly ready?: boolean;
   /** The process restores a backup first. */
@@ -208,14 +208,15 @@ function replicaFrom(
   current: string,
 ): Replica | undefined {
   if (replica === "none") return undefined;
-  const isWaiting = replica !== "" && replica !== "deleting";
+  const waiting = replica.replace(/^deleting ?/, "");
+  const isWaiting = waiting !== "";
   return {
     uid: `pod-${index}`,
     ready: ready ?? (report.kind === "member" && !report.leaderless && !isWaiting),
-    deleting: replica === "deleting",
+    deleting: replica.startsWith("deleting"),
     templateHash: hash ?? current,
     ...(restores === undefined ? {} : { restores }),
-    ...(isWaiting ? { waiting: replica as NonNullable<Replica["waiting"]> } : {}),
+    ...(isWaiting ? { waiting: waiting as NonNullable<Replica["waiting"]> } : {}),
   };
 }
 

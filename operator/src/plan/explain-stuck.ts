@@ -24,6 +24,9 @@ export function explainRejected(view: View, slots: readonly number[]): Finding |
  * refusal of the pod may be unknown for that long.
  */
 export function explainStart({ input }: View, { index, replica, report, kept, claim }: Slot): Finding {
+  if (replica?.deleting === true) {
+    return progress("MemberStarting", `the process of slot ${index} is ending, and then starts again`);
+  }
   const isLate = report.kind === "silent" && input.now - report.since >= CREATED_WITHIN_SECONDS * 1_000;
   const isMissing = kept && replica === undefined && claim?.deleting !== true;
   const message =

@@ -55,7 +55,8 @@ export function planKnownProcesses(view: View): Outcome {
 }
 
 /** Names the slots, each with the reason why its process does not run. */
-export function describeSlots(view: View, slots: readonly number[]): string {
+export function describeSlots(view: View, indices: readonly number[]): string {
+  const slots = indices.toSorted((a, b) => a - b);
   const reasons = slots.map((index) => describeWaiting(view.slot(index)));
   const texts = slots.map((index, at) => {
     const waiting = reasons[at];
@@ -73,6 +74,8 @@ export function describeWaiting(slot: Slot | undefined): string | undefined {
   const { replica, claim, warning } = slot;
   if (replica === undefined) return warning === undefined ? undefined : `rejected: ${warning}`;
   const { waiting } = replica;
+  // A deleted pod whose container has ended is observed as `Starting`.
+  if (replica.deleting && waiting === "Starting") return undefined;
   const missing = waiting === "Unschedulable" ? claim?.missingClass : undefined;
   const detail =
     missing === undefined ? (replica.detail ?? warning) : `storage class ${missing} does not exist`;

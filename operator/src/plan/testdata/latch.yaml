@@ -403,7 +403,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 1 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slots 1, 2; the process of slot 1 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slots 1, 2; the process of slot 1 is ending, and then starts again"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1, store-2"
 ---
 title: "a process does not end: a member with a deleted volume is kept, since too few others are left (A9)"
@@ -416,7 +416,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True MemberStarting: the process of slot 1 is starting"
+  Progressing: "True MemberStarting: the process of slot 1 is ending, and then starts again"
   Degraded: "True QuorumAtRisk: the volume of slot 2 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
 ---
 title: "a claim is being deleted in a slot without a voter: its process is ended"

@@ -657,12 +657,12 @@ given:
   configuration: { voters: a b c, dead: b, leader: a }
   slots:
     - { says: member a, hash: h1 }
-    - { says: silent 5, hash: h1, replica: deleting }
+    - { says: silent 5, hash: h1, replica: deleting Starting }
     - { says: member c, hash: h1 }
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Rolling: processes are being replaced one at a time; waiting for slot 1; left: slots 0, 1, 2; the process of slot 1 is starting"
+  Progressing: "True Rolling: processes are being replaced one at a time; waiting for slot 1; left: slots 0, 1, 2; the process of slot 1 is ending, and then starts again"
   Degraded: "True Rolling: not alive or not caught up: store-1"
 ---
 title: "the last process is part of the rolling change until it is ready"

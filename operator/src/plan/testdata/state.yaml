@@ -286,6 +286,36 @@ conditions:
   Progressing: "True MemberStarting: the process of slot 1 is starting"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
 ---
+title: "slots are named in their order, whatever the order of the members"
+given:
+  status:
+    members:
+      - { id: a, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: b, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: c, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+  slots:
+    - { says: leaderless b 60 }
+    - { says: leaderless c 60 }
+    - { says: leaderless a 60 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+---
+title: "a process that is ending is not reported as starting"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 599, replica: deleting }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True MemberStarting: the process of slot 1 is ending, and then starts again"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
 title: "a process that has not ended for ten minutes is trouble, even on a healthy node"
 given:
   configuration: { voters: a b c, dead: b }
