@@ -37,7 +37,9 @@ export async function followLabel(map: ShardMap, cluster: Cluster, label: string
 export async function adoptStores(map: ShardMap, cluster: Cluster, label: string): Promise<void> {
   const stores = await storesWithLabel(cluster, label);
   // An empty list is more likely a mistake in the label than a wish to remove all stores.
-  if (stores.length > 0 && stores.join() !== map.stores.join()) await map.setStores(stores);
+  if (stores.length === 0)
+    console.error(`no ReplicatedStore has the label ${label}: the list of stores stays as it is`);
+  else if (stores.join() !== map.stores.join()) await map.setStores(stores);
 }
 
 async function storesWithLabel({ api, namespace, token }: Cluster, label: string): Promise<string[]> {
