@@ -194,6 +194,21 @@ it.each([10, 86_400])(
   },
 );
 
+it("says after 15 minutes why a running pod fails to write the nightly backup", async () => {
+  const spec = { backup: { ...backup, everySeconds: 86_400 } };
+  const report = { newestTime: "2026-01-01T00:00:00.000Z", problem: "access denied" };
+  await runPod();
+  await answer(report);
+  const { memory } = await keep(spec, 86_400);
+  expect((await keep(spec, 87_299, memory)).findings).toEqual([]);
+  expect((await keep(spec, 87_300, memory)).findings).toMatchObject([
+    { reason: "BackupLate", message: `the last good backup is of ${report.newestTime}: access denied` },
+  ]);
+  // The problem of a full copy lasts while increments succeed.
+  report.newestTime = "2026-01-02T00:15:00.000Z";
+  expect((await keep(spec, 87_301, memory)).findings).toEqual([]);
+});
+
 it("says at once why the pod of a new backup does not start", async () => {
   await runPod({ podIP: undefined, containerStatuses: [{ name: "backup", state: { waiting: {} } }] });
   await client.create({

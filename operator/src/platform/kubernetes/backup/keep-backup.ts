@@ -24,7 +24,7 @@ import {
 /** The objects are not watched. At rest they are read at this interval. */
 const CHECK_EVERY_MS = 300_000;
 
-/** `BackupLate` is reported after this time and two intervals without a backup. */
+/** `BackupLate` is reported after this time and two intervals without a backup, or when backups fail for this time. */
 const PATIENCE_MS = 900_000;
 
 /** `BackupLate` is also reported when the pod can't run for this time. A move to another node may take as long. */
@@ -44,6 +44,8 @@ export interface BackupMemory {
   failure?: string | undefined;
   /** Since when there has been a `failure` without a break. */
   failingSinceMs?: number | undefined;
+  /** Since when the pod has reported a problem without a break. */
+  problemSinceMs?: number | undefined;
 }
 
 export interface BackupParts {
@@ -197,6 +199,7 @@ async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
   memory.failingSinceMs = isFailing ? (memory.failingSinceMs ?? nowMs) : undefined;
   const problem = memory.failure ?? "its pod does not answer";
   memory.report = report === undefined ? { ...memory.report, problem } : report;
+  memory.problemSinceMs = report?.problem === undefined ? undefined : (memory.problemSinceMs ?? nowMs);
 }
 
 async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undefined> {
@@ -213,15 +216,16 @@ async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undef
 
 function findLate(
   { store, status, nowMs }: BackupParts,
-  { report, sinceMs, failure, failingSinceMs }: BackupMemory,
+  { report, sinceMs, failure, failingSinceMs, problemSinceMs }: BackupMemory,
 ): readonly Finding[] {
   const newest = report?.newestTime ?? status.current.backup?.newestTime;
   // A new backup that can't work has to be corrected by the person who has just asked for it.
   const isRefused = newest === undefined && failure !== undefined;
   const isDown = failingSinceMs !== undefined && nowMs - failingSinceMs >= FAILURE_PATIENCE_MS;
-  const patienceMs = PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
-  const isLate = nowMs - (newest === undefined ? sinceMs : Date.parse(newest)) >= patienceMs;
-  if (!isRefused && !isDown && !isLate) return [];
+  const ageMs = nowMs - (newest === undefined ? sinceMs : Date.parse(newest));
+  const isLate = ageMs >= PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
+  const isStuck = problemSinceMs !== undefined && Math.min(nowMs - problemSinceMs, ageMs) >= PATIENCE_MS;
+  if (!isRefused && !isDown && !isLate && !isStuck) return [];
   const last = newest === undefined ? "there is no backup yet" : `the last good backup is of ${newest}`;
   return [trouble("BackupLate", report?.problem === undefined ? last : `${last}: ${report.problem}`)];
 }
