@@ -15,7 +15,7 @@ export interface Folder {
 }
 
 /** The messages between programs, and the names in them. */
-const contract = ["proto/src/gen", "proto/src/words"];
+const contract = ["proto/src/gen", "proto/src/words", "proto/src/words/shortened.ts"];
 const base = ["replica/src/assert.ts", "replica/src/prefix-end.ts"];
 const boundary = [
   ...base,
@@ -50,8 +50,9 @@ export const folders: readonly Folder[] = [
   // The wire contract is the only code that client, replica and operator share.
   { name: "proto/src/gen", imports: [] },
   { name: "proto/src/words", imports: ["proto/src/gen"] },
+  { name: "proto/src/words/shortened.ts", imports: [], pure: true },
   { name: "proto/src/http2", imports: [] },
-  { name: "proto/src/program", imports: [] },
+  { name: "proto/src/program", imports: ["proto/src/words/shortened.ts"] },
   { name: "proto/src/certificates", imports: [] },
   // The encoding of changes in backups. Replicas write it, the command line reads it.
   { name: "proto/src/backup", imports: [] },
@@ -93,7 +94,7 @@ export const folders: readonly Folder[] = [
   // The rules of access control. They judge the operations of apply, which asks them.
   {
     name: "replica/src/access",
-    imports: [...base, "replica/src/mvcc"],
+    imports: [...base, "proto/src/words/shortened.ts", "replica/src/mvcc"],
     types: ["replica/src/apply"],
     pure: true,
   },

@@ -1,3 +1,4 @@
+import { shortened } from "@rstore/proto/words/shortened";
 import { type Command, Option } from "commander";
 import { textFrom } from "../bytes.ts";
 import type { Client } from "../client.ts";
@@ -263,12 +264,6 @@ function selection(
 /** Longer values are cut in tables. */
 const shownMaxCharacters = 200;
 
-function shortened(text: string): string {
-  if (text.length <= shownMaxCharacters) return text;
-  // The cut may leave half of a surrogate pair.
-  return `${text.slice(0, shownMaxCharacters).replace(/\p{Surrogate}$/u, "")}…`;
-}
-
 /**
  * One page of a table, or one JSON document per line. Printing page by page keeps memory small for a range of any size.
  */
@@ -291,7 +286,7 @@ async function pageText(
     printable(key, encoding),
     modRevision.toString(),
     version.toString(),
-    shortened(printable(value, encoding)),
+    shortened(printable(value, encoding), shownMaxCharacters),
   ]);
   if (rows.length === 0) return "";
   const text = await table(["key", "revision", "version", "value"], rows);

@@ -45,6 +45,12 @@ it("a byte-order mark does not belong to a new password", async () => {
   expect(await readPassword(io, "password")).toBe("p\u00e4ss");
 });
 
+it("the backspace key removes both halves of a surrogate pair", async () => {
+  const stdin = Object.assign(Readable.from(["a😀\x7fb\r"]), { isTTY: true, setRawMode: () => {} });
+  const io = { stdin, stdout: new PassThrough(), stderr: new PassThrough(), env: {}, cwd: "/" };
+  expect(await readPassword(io, "password")).toBe("ab");
+});
+
 it("a password may be typed for longer than the deadline of the command", async () => {
   const replica = await new FakeReplica().start();
   onTestFinished(() => replica.stop());

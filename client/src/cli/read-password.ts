@@ -25,7 +25,7 @@ export async function readPassword(io: CliIo, what: string): Promise<string> {
       for (const character of String(chunk)) {
         if (character === interrupt) throw new CliError(exitCodes.error, "interrupted");
         if (enter.has(character)) return password;
-        password = erase.has(character) ? password.slice(0, -1) : password + character;
+        password = erase.has(character) ? [...password].slice(0, -1).join("") : password + character;
       }
     }
     return password;

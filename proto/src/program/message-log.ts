@@ -1,3 +1,4 @@
+import { shortened } from "../words/shortened.ts";
 import { LineLimiter } from "./line-limiter.ts";
 import type { FieldValue, Message, MessageLevel } from "./message.ts";
 
@@ -111,7 +112,7 @@ function shownFields(fields: Readonly<Record<string, FieldValue>>): ShownFields 
 }
 
 function bounded(text: string): string {
-  return text.length <= TEXT_MAX_CHARACTERS ? text : `${text.slice(0, TEXT_MAX_CHARACTERS)}…`;
+  return shortened(text, TEXT_MAX_CHARACTERS);
 }
 
 function fillIn(text: string, fields: ShownFields): string {

@@ -1,3 +1,4 @@
+import { shortened as shortenedTo } from "@rstore/proto/words/shortened";
 import type { KeyRange } from "../mvcc/types.ts";
 import type { Need } from "./needs.ts";
 
@@ -11,7 +12,7 @@ export function keyText(key: Uint8Array): string {
 }
 
 export function shortened(text: string): string {
-  return text.length <= KEY_MAX_CHARACTERS ? text : `${text.slice(0, KEY_MAX_CHARACTERS)}…`;
+  return shortenedTo(text, KEY_MAX_CHARACTERS);
 }
 
 /** Completes "the user has no right to". Names only what the caller asked for, because the keys of others are secret. */
