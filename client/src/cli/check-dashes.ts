@@ -1,19 +1,28 @@
 import type { Command } from "commander";
 
+/** Options that prevent changes. After an empty variable without quotes, the option before would take one as its value. */
+const safeguards = ["--dry-run", "--skip-existing"];
+
 /**
  * Refuses words that the parser would silently take for options of rstore, although they are data:
  *
  * - Options after a command to run. `rstore lock a mysqldump -h db` would print the help and end with code 0.
  * - A word such as `-Vx9`, or `-V` after a key or as the value of an option, which would print the version and end with code 0.
+ *
+ * Also refuses a safeguard as the value of an option.
  */
 export function checkDashes(program: Command, argv: readonly string[]): void {
   const words = argv.includes("--") ? argv.slice(0, argv.indexOf("--")) : argv;
   let command = program;
   const operands: string[] = [];
   for (const [at, word] of words.entries()) {
+    const before = words[at - 1];
+    if (safeguards.includes(word) && takesValue(command, before) && hasOption(command, word)) {
+      command.error(`error: option '${before}' needs a value before ${word}`);
+    }
     // The program reads its own options first, also from the values of a command's options.
-    if (takesValue(program, words[at - 1])) continue;
-    const isValue = takesValue(command, words[at - 1]);
+    if (takesValue(program, before)) continue;
+    const isValue = takesValue(command, before);
     const isVersion = word === "-V" || word === "--version";
     if (/^-V./.test(word) || (isValue && isVersion)) command.error(`error: unknown option '${word}'`);
     if (isValue) continue;
@@ -37,6 +46,10 @@ function takesValue({ options }: Command, word: string | undefined): boolean {
     word !== undefined &&
     options.some(({ required, long, short }) => required && [long, short].includes(word))
   );
+}
+
+function hasOption({ options }: Command, word: string): boolean {
+  return options.some(({ long }) => long === word);
 }
 
 /** `watch` runs a command only with `--exec`. */

@@ -143,6 +143,13 @@ describe("keys", () => {
     },
   );
 
+  test.each(["--dry-run", "--skip-existing"])("%s is not taken for a missing value", async (word) => {
+    expect(await rstore(at("import", "--dest-prefix", word))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`option '--dest-prefix' needs a value before ${word}`),
+    });
+  });
+
   test.each(["-V", "--version"])("a value %s does not end a put with code 0", async (word) => {
     expect(await rstore(at("put", "flags", word))).toMatchObject({
       code: 2,

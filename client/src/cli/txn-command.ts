@@ -17,6 +17,7 @@ Comparisons: mod("KEY"), create("KEY"), version("KEY"), value("KEY") or lease("K
 Requests: put KEY VALUE [--lease ID] [--keep-value] [--keep-lease] [--previous]
           get KEY [END] [--prefix] [--from-key] [--limit N] [--keys-only] [--count-only] [--order DESCEND]
           del KEY [END] [--prefix] [--from-key] [--previous]
+Unlike etcdctl, del refuses an empty KEY. To delete all keys, write: del "\\x00" --from-key
 
 Example:
   $ rstore txn < swap.txt

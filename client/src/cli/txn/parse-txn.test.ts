@@ -53,7 +53,7 @@ describe("a request", () => {
     ["get a --from-key", { type: "range", key: bytes("a") }],
     ["del a", { type: "delete", key: bytes("a") }],
     ["delete a b --previous", { type: "delete", key: bytes("a"), rangeEnd: bytes("b"), previous: true }],
-    ['del "" --prefix', { type: "delete", key: bytes("\0"), toEnd: true }],
+    ['del "\\x00" --from-key', { type: "delete", key: bytes("\0"), toEnd: true }],
   ])("%s is read as etcdctl reads it", (line, operation) => {
     expect(parseOperation(line)).toEqual(operation);
   });
@@ -64,6 +64,8 @@ describe("a request", () => {
     ["put a b c", "must be: put KEY VALUE"],
     ["put a b --prefix", "put has no option --prefix here"],
     ["get a b --prefix", "must be: get KEY"],
+    ['del "" --prefix', "the key is empty"],
+    ['del "" --from-key', "the key is empty"],
     ["get a --limit", "--limit needs a value"],
     ["get a --limit x", "must be a whole number"],
     ['put "a"b c', "a space is missing"],

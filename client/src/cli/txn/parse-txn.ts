@@ -242,14 +242,16 @@ function getFrom(request: Request): TxnOperation {
 
 function deleteFrom(request: Request): TxnOperation {
   const { key, rangeEnd, prefix, toEnd } = keysFrom("del", request);
-  // A key is never empty, so the byte 0 is the first possible key.
-  const isAll = key.length === 0 && (prefix || toEnd);
+  // Unlike etcdctl, because an empty variable of a script would delete all keys.
+  if (key.length === 0 && (prefix || toEnd)) {
+    throw new SyntaxProblem('the key is empty. To delete all keys, write: del "\\x00" --from-key');
+  }
   return {
     type: "delete",
-    key: isAll ? Buffer.of(0) : key,
+    key,
     ...(rangeEnd !== undefined && { rangeEnd }),
-    ...(prefix && !isAll && { prefix }),
-    ...((toEnd || isAll) && { toEnd: true }),
+    ...(prefix && { prefix }),
+    ...(toEnd && { toEnd }),
     ...(request.flags.has("previous") && { previous: true }),
   };
 }
