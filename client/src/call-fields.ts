@@ -33,13 +33,35 @@ export function flagField(value: unknown, field: string): boolean {
   throw invalidField(field, `must be true or false, not ${nameOf(value)}`);
 }
 
-/** The name of a lock, an election or a queue. Programs without one would share the name "undefined". */
+/** The name of a lock, an election or a queue. Programs without one would all share the same name. */
 export function nameField(value: unknown): void {
-  if (value === undefined || value === null) throw invalidField("name", `must be a string, not ${value}`);
+  if (value === "") throw invalidField("name", "must not be empty");
+  if (typeof value !== "string") throw invalidField("name", `must be a string, not ${nameOf(value)}`);
 }
 
-export function taskField(value: unknown): void {
-  if (typeof value !== "function") throw invalidField("task", `must be a function, not ${nameOf(value)}`);
+export function taskField(value: unknown, field = "task"): void {
+  if (typeof value !== "function") throw invalidField(field, `must be a function, not ${nameOf(value)}`);
+}
+
+/** The first argument of a lock, an election, a queue or a cache. */
+export function storeField(value: unknown): void {
+  if (typeof Object(value).watch !== "function") {
+    throw invalidField("store", `must be a client or the result of client.prefix(), not ${nameOf(value)}`);
+  }
+}
+
+/** Returns the value as JSON. */
+export function jsonField(value: unknown): string {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(value);
+  } catch (error) {
+    // The value contains a bigint or a cycle.
+    if (!(error instanceof TypeError)) throw error;
+    throw invalidField("value", `can't be converted to JSON: ${error.message.split("\n")[0]}`);
+  }
+  if (text !== undefined) return text;
+  throw invalidField("value", "can't be converted to JSON: use null for an empty value");
 }
 
 /** A short description of the invalid value. */

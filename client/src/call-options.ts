@@ -24,6 +24,11 @@ export function refuseNullOptions(options: object, method: string): void {
   if (options === null) throw invalidField(`the options of ${method}`, "must be an object, not null");
 }
 
+/** For methods without options, to which a program may give the options of a similar method. */
+export function refuseOptions(options: unknown, method: string, advice: string): void {
+  if (options !== undefined) throw invalidField(`the options of ${method}`, `are not supported: ${advice}`);
+}
+
 /** Also accepts signals from a polyfill or from another realm, such as in tests with jsdom. */
 export function signalField(value: unknown): void {
   if (value === undefined) return;

@@ -1,7 +1,13 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import type { Operation, OperationResult } from "@rstore/proto/rstore/v1/kv";
 import { checkedTimeoutMs } from "./call-options.ts";
-import { type ClientLimits, type ClientOptions, checkedLimits, endpointUrls } from "./client-options.ts";
+import {
+  type ClientLimits,
+  type ClientOptions,
+  checkedLimits,
+  endpointUrls,
+  tracingField,
+} from "./client-options.ts";
 import { type Endpoint, Endpoints } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import { followSuccessor } from "./follow-successor.ts";
@@ -49,7 +55,7 @@ export class Calls {
     const urls = endpointUrls(options.endpoints);
     this.limits = checkedLimits(options);
     this.#discover = discover;
-    this.#tracing = options.tracing;
+    this.#tracing = tracingField(options.tracing);
     // Calls that are in progress wait for the replica until its connection is closed.
     this.endpoints = new Endpoints(
       urls,

@@ -83,9 +83,17 @@ function durationField(value: unknown, field: string): number {
 export function endpointUrls(endpoints: unknown): string[] {
   if (!Array.isArray(endpoints)) throw invalidField("endpoints", `must be a list, not ${nameOf(endpoints)}`);
   if (endpoints.length === 0) throw invalidField("endpoints", "must name at least one replica");
-  return endpoints.map((endpoint: unknown) => {
-    const url = typeof endpoint === "string" ? normalUrl(endpoint) : "";
-    if (url === "") throw invalidField("endpoints", `has "${endpoint}", which is not an http or https URL`);
-    return url;
-  });
+  return endpoints.map((endpoint: unknown) => urlField(endpoint, "endpoints"));
+}
+
+export function urlField(value: unknown, field: string): string {
+  const url = typeof value === "string" ? normalUrl(value) : "";
+  if (url === "") throw invalidField(field, `has "${value}", which is not an http or https URL`);
+  return url;
+}
+
+export function tracingField(value: ClientTracing | undefined): ClientTracing | undefined {
+  if (value === undefined || value === null) return undefined;
+  if (typeof value.call === "function" && typeof value.request === "function") return value;
+  throw invalidField("tracing", `must be the result of openTelemetryTracing(), not ${nameOf(value)}`);
 }

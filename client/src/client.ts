@@ -1,3 +1,4 @@
+import { timeoutField } from "./call-options.ts";
 import { type ClientOptions, checkIsObject } from "./client-options.ts";
 import { connectWith } from "./connection.ts";
 import { StoreClient } from "./store-client.ts";
@@ -14,7 +15,9 @@ export class Client extends StoreClient {
     super(
       options,
       connectWith({
-        ...(connectTimeoutMs !== undefined && { connectTimeoutMs }),
+        ...(connectTimeoutMs !== undefined && {
+          connectTimeoutMs: timeoutField(connectTimeoutMs, "connectTimeoutMs"),
+        }),
         ...(tls !== undefined && { tls }),
       }),
     );

@@ -1,6 +1,6 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { bytesFrom, jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
-import { invalidField, nameOf, taskField } from "./call-fields.ts";
+import { invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { deletePages } from "./delete-pages.ts";
@@ -77,10 +77,8 @@ export class Keyspace {
   }
 
   /** Stores a value as JSON. */
-  putJson(key: BytesLike, value: unknown, options: PutOptions = {}): Promise<PutResult> {
-    const text = JSON.stringify(value);
-    if (text !== undefined) return this.put(key, text, options);
-    return Promise.reject(invalidField("value", "can't be converted to JSON: use null for an empty value"));
+  async putJson(key: BytesLike, value: unknown, options: PutOptions = {}): Promise<PutResult> {
+    return this.put(key, jsonField(value), options);
   }
 
   async get(key: BytesLike, options: ReadOptions = {}): Promise<GetResult> {
@@ -157,9 +155,11 @@ export class Keyspace {
     let rangeEnd = prefix === undefined ? bytesFrom(rest.rangeEnd ?? "") : prefixEnd(start);
     let revision = rest.revision;
     let reached = rest.minRevision;
-    let left = limit === undefined || limit === 0 ? Number.POSITIVE_INFINITY : limit;
+    let left = Number(limit ?? 0);
+    if (Number.isNaN(left)) throw invalidField("limit", `must be a number, not ${nameOf(limit)}`);
+    if (left === 0) left = Number.POSITIVE_INFINITY;
     while (left > 0) {
-      const count = Math.min(left, pageSize ?? Number.POSITIVE_INFINITY);
+      const count = Math.min(left, Number(pageSize ?? Number.POSITIVE_INFINITY));
       const page = await this.range({
         ...rest,
         key,
@@ -211,7 +211,7 @@ export class Keyspace {
     const Success extends readonly TxnOperation[] = readonly [],
     const Failure extends readonly TxnOperation[] = readonly [],
   >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnResult<Success, Failure>> {
-    refuseNullOptions(options, "txn");
+    checkNames(options, "the options of txn");
     const operation = txnOperation(this.#scope, txn);
     const answer = await this.#calls.operate("writes", "txn", operation, options).catch(explainOldReplica);
     return txnResult(answer.value, answer.header, this.#cut) as TxnResult<Success, Failure>;

@@ -68,6 +68,10 @@ const others = {
     reverse: true,
     revision: true,
   } satisfies Names<ScanOptions>,
+  "the options of txn": call,
+  "the options of tx.put": { lease: true },
+  "the options of a turn's put": { lease: true },
+  "the options of a turn's delete": { prefix: true, rangeEnd: true, toEnd: true },
   "the options of transact": {
     timeoutMs: true,
     attemptsMax: true,

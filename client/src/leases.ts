@@ -84,6 +84,9 @@ export class Leases {
     checkNames(given, "the options of lease");
     const { ttlMs = ttlUsualMs, ...options } = given;
     if (!(timeoutField(ttlMs, "ttlMs") > 0)) throw invalidField("ttlMs", "must be above 0");
+    if (ttlMs > Number.MAX_SAFE_INTEGER) {
+      throw invalidField("ttlMs", "is too long: put keys without a lease if they must never end");
+    }
     const askedMs = performance.now();
     const request = { ttlMs: BigInt(Math.ceil(ttlMs)) };
     // If the response is lost, the lease ends by itself, because nothing renews it.

@@ -109,12 +109,15 @@ export function deleteOperation(scope: KeyScope, key: BytesLike, options: Delete
   const { expectedModRevision } = options;
   const end = options.rangeEnd ?? undefined;
   const toEnd = flagField(options.toEnd, "toEnd");
+  const prefix = flagField(options.prefix, "prefix");
+  // In a scope the full key is never empty, so an empty variable would delete all keys of the scope.
+  if (prefix || toEnd || end !== undefined) keyFrom(key);
   // An empty end means the end of the store, which is wrong if the scope ends before.
   const scopeEnd = toEnd ? prefixEnd(scope.prefix) : noBytes;
   const rangeEnd = end === undefined ? scopeEnd : ownBytes(scope.outer(end, "rangeEnd"), "rangeEnd");
   const value = create(DeleteRequestSchema, {
     key: keyFrom(scope.outer(key)),
-    prefix: flagField(options.prefix, "prefix"),
+    prefix,
     toEnd: toEnd && scopeEnd.length === 0,
     previous: flagField(options.previous, "previous"),
     ...(rangeEnd.length > 0 && { rangeEnd }),

@@ -146,7 +146,8 @@ export class Session implements Channel {
         path,
         fields: {
           "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
-          "x-request-id": requestId,
+          // A program in JavaScript may give a number, and the header encoder takes only strings.
+          "x-request-id": String(requestId),
           traceparent: traceParent,
           authorization,
         },

@@ -5,7 +5,7 @@ import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { revisionField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
 import { type BackgroundOptions, Calls } from "./calls.ts";
-import type { ClientOptions } from "./client-options.ts";
+import { type ClientOptions, urlField } from "./client-options.ts";
 import { connectToCluster } from "./cluster-check.ts";
 import { KeyScope } from "./key-scope.ts";
 import { Keyspace } from "./keyspace.ts";
@@ -134,6 +134,7 @@ export class StoreClient extends Keyspace {
   #at(endpoint: string | undefined): Pick<UnaryOptions<DescMessage>, "pick" | "only"> {
     const { endpoints } = this.#calls;
     if (endpoint === undefined) return { pick: (nowMs) => endpoints.any(nowMs) };
-    return { pick: () => endpoints.at(endpoint), only: true };
+    const url = urlField(endpoint, "endpoint");
+    return { pick: () => endpoints.at(url), only: true };
   }
 }

@@ -1,9 +1,10 @@
 import { jsonFrom, mapKeyFrom, textFrom } from "./bytes.ts";
-import { countField, invalidField } from "./call-fields.ts";
-import { timeoutField } from "./call-options.ts";
+import { countField, invalidField, jsonField } from "./call-fields.ts";
+import { refuseOptions, timeoutField } from "./call-options.ts";
 import { RstoreError } from "./errors.ts";
 import { ownBytes } from "./key-scope.ts";
 import type { Keyspace } from "./keyspace.ts";
+import { checkNames } from "./known-names.ts";
 import { pause } from "./pause.ts";
 import { backoffMs } from "./retry.ts";
 import type { BytesLike, Compare, KeyValue, LeaseLike, TransactOptions, TxnOperation } from "./types.ts";
@@ -34,7 +35,8 @@ export class Transaction {
   }
 
   /** The value, including this transaction's own writes; undefined if the key does not exist. */
-  async get(key: BytesLike): Promise<Uint8Array | undefined> {
+  async get(key: BytesLike, options?: never): Promise<Uint8Array | undefined> {
+    refuseOptions(options, "tx.get", "it reads one key, at the revision of the transaction");
     const id = mapKeyFrom(ownBytes(key, "key"));
     const written = this.#writes.get(id);
     if (written?.type === "put") return ownBytes(written.value ?? "", "value");
@@ -44,13 +46,13 @@ export class Transaction {
     return keyValue?.value;
   }
 
-  async getText(key: BytesLike): Promise<string | undefined> {
-    const value = await this.get(key);
+  async getText(key: BytesLike, options?: never): Promise<string | undefined> {
+    const value = await this.get(key, options);
     return value === undefined ? undefined : textFrom(value);
   }
 
-  async getJson<T = unknown>(key: BytesLike): Promise<T | undefined> {
-    const value = await this.get(key);
+  async getJson<T = unknown>(key: BytesLike, options?: never): Promise<T | undefined> {
+    const value = await this.get(key, options);
     return value === undefined ? undefined : jsonFrom<T>(value);
   }
 
@@ -58,7 +60,8 @@ export class Transaction {
    * Reads the keys with a prefix, without this transaction's own writes. All of them are compared at the end, so their
    * number is limited by the replicas' setting txn_max_operations, 128 by default.
    */
-  async list(prefix: BytesLike): Promise<readonly KeyValue[]> {
+  async list(prefix: BytesLike, options?: never): Promise<readonly KeyValue[]> {
+    refuseOptions(options, "tx.list", "it reads all keys with the prefix, in ascending order");
     const { keyValues, more, revision } = await this.#read((at) =>
       this.#store.range({ prefix, ...this.#options, ...at }),
     );
@@ -71,26 +74,19 @@ export class Transaction {
 
   /** Adds a write. All writes are applied together when the function has returned. */
   put(key: BytesLike, value: BytesLike, options: { readonly lease?: LeaseLike } = {}): void {
+    checkNames(options, "the options of tx.put");
     const own = ownBytes(key, "key");
-    const put = { type: "put", key: own, value: ownBytes(value, "value"), ...options } as const;
+    const put = { ...options, type: "put", key: own, value: ownBytes(value, "value") } as const;
     this.#write(own, put);
   }
 
   putJson(key: BytesLike, value: unknown, options: { readonly lease?: LeaseLike } = {}): void {
-    const text = JSON.stringify(value);
-    if (text === undefined)
-      throw invalidField("value", "can't be converted to JSON: use null for an empty value");
-    this.put(key, text, options);
+    this.put(key, jsonField(value), options);
   }
 
   /** Deletes one key. */
   delete(key: BytesLike, options?: never): void {
-    if (options !== undefined) {
-      throw invalidField(
-        "the options of tx.delete",
-        "are not supported: delete each key that tx.list returns",
-      );
-    }
+    refuseOptions(options, "tx.delete", "delete each key that tx.list returns");
     const own = ownBytes(key, "key");
     this.#write(own, { type: "delete", key: own });
   }

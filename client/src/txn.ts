@@ -71,6 +71,7 @@ function wireCompare(scope: KeyScope, compare: Compare): WireCompare {
     return create(CompareSchema, { ...scope.target(compare), relation, target });
   }
   if (compare.is !== undefined) throw invalidField("is", "is not allowed together with exists");
+  if (compare.exists === null) throw invalidField("exists", "must be true or false, not null");
   // An existing key has a version of at least 1.
   const isThere = flagField(compare.exists, "exists");
   return create(CompareSchema, {

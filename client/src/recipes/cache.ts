@@ -1,4 +1,5 @@
 import { bytesFrom, mapKeyFrom } from "../bytes.ts";
+import { revisionField, storeField, taskField } from "../call-fields.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
@@ -37,7 +38,9 @@ export class PrefixCache {
 
   /** Resolves when the cache contains all keys. */
   static async open(store: Keyspace, options: CacheOptions = {}): Promise<PrefixCache> {
+    storeField(store);
     checkNames(options, "the options of a cache");
+    if (options.onChange !== undefined && options.onChange !== null) taskField(options.onChange, "onChange");
     const cache = new PrefixCache(store, options);
     cache.#run().catch((error: unknown) => {
       cache.#failure = error;
@@ -79,7 +82,8 @@ export class PrefixCache {
    * that write. If the store has not reached the revision yet, this waits until a key of the cache changes.
    */
   async reached(revision: bigint): Promise<void> {
-    while (this.revision < revision) {
+    const wanted = revisionField(revision, "revision");
+    while (this.revision < wanted) {
       await new Promise<void>((resolve) => this.#waiting.add(resolve));
     }
   }

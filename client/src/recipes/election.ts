@@ -1,5 +1,5 @@
 import { textFrom } from "../bytes.ts";
-import { nameField, taskField } from "../call-fields.ts";
+import { nameField, storeField, taskField } from "../call-fields.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
@@ -70,6 +70,7 @@ export async function* leaders(
   name: string,
   options: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<string | undefined, void, undefined> {
+  storeField(store);
   nameField(name);
   checkNames(options, "the options of leaders");
   const cache = await PrefixCache.open(store.prefix(linePrefix(name)), options);

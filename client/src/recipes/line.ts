@@ -1,8 +1,9 @@
 import { textFrom } from "../bytes.ts";
-import { nameField, taskField } from "../call-fields.ts";
+import { nameField, storeField, taskField } from "../call-fields.ts";
 import { timeoutField } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { checkNames, checkOperationNames } from "../known-names.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
@@ -56,6 +57,7 @@ export class Turn {
 
   /** Puts a key while the turn is held. Throws an RstoreError if it is lost. */
   async put(key: BytesLike, value: BytesLike, options: Pick<TxnPut, "lease"> = {}): Promise<void> {
+    checkNames(options, "the options of a turn's put");
     await this.txn({ success: [{ ...options, type: "put", key, value }] });
   }
 
@@ -64,6 +66,7 @@ export class Turn {
     key: BytesLike,
     options: Pick<TxnDelete, "prefix" | "rangeEnd" | "toEnd"> = {},
   ): Promise<void> {
+    checkNames(options, "the options of a turn's delete");
     await this.txn({ success: [{ ...options, type: "delete", key }] });
   }
 
@@ -72,6 +75,7 @@ export class Turn {
     const Success extends readonly TxnOperation[] = readonly [],
     const Failure extends readonly TxnOperation[] = readonly [],
   >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnRun<Success, Failure>> {
+    checkOperationNames(txn, "txn");
     const { succeeded, results } = await this.#store.txn(
       {
         compares: [{ key: this.#key, createRevision: this.token }],
@@ -97,6 +101,7 @@ export async function takeTurn<T>(
   task: (turn: Turn) => Promise<T> | T,
   { waitMs, signal, ...options }: LockOptions,
 ): Promise<T> {
+  storeField(store);
   nameField(place.name);
   taskField(task);
   const late = new AbortController();

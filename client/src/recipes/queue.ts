@@ -1,5 +1,6 @@
 import { idText, textFrom } from "../bytes.ts";
-import { nameField, taskField } from "../call-fields.ts";
+import { nameField, storeField, taskField } from "../call-fields.ts";
+import { refuseOptions } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
@@ -43,8 +44,10 @@ export interface Job {
 export class Queue {
   readonly #store: Keyspace;
 
-  constructor(store: Keyspace, name: string) {
+  constructor(store: Keyspace, name: string, options?: never) {
+    storeField(store);
     nameField(name);
+    refuseOptions(options, "Queue", "give ttlMs and signal to take");
     this.#store = store.prefix(`${name}/`);
   }
 
