@@ -62,6 +62,8 @@ export function caughtUp(list: MemberList, ids: Iterable<bigint>, index: bigint)
 
 /** Finds a member by id (16 hexadecimal digits), name or URL. Undefined unless exactly one matches. */
 export function findMember(list: MemberList, text: string): Member | undefined {
+  // The name and the client URL of a member may be empty.
+  if (text === "") return undefined;
   const found = list.members.filter(
     ({ id, name, peerUrl, clientUrl }) =>
       idText(id) === text.toLowerCase() || name === text || peerUrl === text || clientUrl === text,
