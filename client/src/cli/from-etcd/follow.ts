@@ -49,6 +49,11 @@ export class Follower {
     return this.#changes;
   }
 
+  /** All changes up to this revision were passed to the window. */
+  get received(): bigint {
+    return this.#received;
+  }
+
   /** Number of revisions that rstore lacks. */
   get behind(): bigint {
     const done = this.#window.isIdle ? this.#received : BigInt(Math.max(0, this.#window.doneLine));
@@ -154,7 +159,8 @@ export class Follower {
       await this.#window.add(Number(kv.modRevision), { ...this.#range.name(kv), isDeleted });
     }
     const last = events.at(-1)?.kv?.modRevision;
-    const received = last === undefined ? this.#announced : fragment ? last - 1n : last;
+    const sent = last === undefined ? this.#announced : fragment ? last - 1n : last;
+    const received = until !== undefined && until < sent ? until : sent;
     if (received > this.#received) this.#received = received;
     this.#announced = last === undefined && !created ? revision : 0n;
   }

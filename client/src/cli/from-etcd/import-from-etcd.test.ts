@@ -1,5 +1,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { RstoreError } from "../../errors.ts";
+import { Keyspace } from "../../keyspace.ts";
 import { runCli } from "../../testing/cli-run.ts";
 import { clientOf, closedUrl, replica } from "../../testing/client-harness.ts";
 import { FakeEtcd } from "../../testing/fake-etcd.ts";
@@ -147,6 +149,18 @@ describe("when a follower misses changes and copies all keys again", () => {
     expect(await contents()).toMatchObject({ [key]: "mine" });
   });
 
+  test("it does not bring back a key that a program has deleted in rstore, and names it", async () => {
+    from.put("b", "1");
+    const stderr = expect.stringContaining('differ in the key "b"');
+    expect(await runWith(() => clientOf([to]).delete("b"))).toMatchObject({ code: 1, stderr });
+    expect(await contents()).toEqual({ a: "new" });
+  });
+
+  test("it creates the keys that etcd has got in the meantime", async () => {
+    expect(await runWith(() => from.put("b", "1"))).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "new", b: "1" });
+  });
+
   test("it deletes the keys of a lease that it has copied and that has ended in etcd", async () => {
     fakeLeases();
     from.leases.add(7n);
@@ -158,6 +172,54 @@ describe("when a follower misses changes and copies all keys again", () => {
     expect(await runWith(revoke)).toMatchObject({ code: 0 });
     expect(await contents()).toEqual({ a: "new" });
   });
+});
+
+describe("when a key changes in rstore after the copy has read it", () => {
+  /** Makes the change just before rstore applies the first write of the import. */
+  function runWith(change: () => Promise<unknown>) {
+    to.hooks.batch = async () => {
+      delete to.hooks.batch;
+      await change();
+    };
+    return run("--delete-extra");
+  }
+
+  test.each([
+    ["create", "new", undefined],
+    ["replace", "new", "old"],
+    ["delete", undefined, "old"],
+  ])("the copy does not %s the key, and the comparison names it", async (_, inEtcd, inRstore) => {
+    if (inEtcd !== undefined) from.put("a", inEtcd);
+    if (inRstore !== undefined) await clientOf([to]).put("a", inRstore);
+    const stderr = expect.stringMatching(/0 of them written, 0 others deleted.*differ in the key "a"/s);
+    expect(await runWith(() => clientOf([to]).put("a", "mine"))).toMatchObject({ code: 1, stderr });
+    expect(await contents()).toEqual({ a: "mine" });
+  });
+
+  test("the copy writes a key that has ended with its lease", async () => {
+    from.put("a", "new");
+    await clientOf([to]).put("a", "old", { lease: 7n });
+    expect(await runWith(() => clientOf([to]).delete("a"))).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "new" });
+  });
+});
+
+test("an import continues with the next key when rstore compacts the revision that is read", async () => {
+  for (const key of ["a", "b", "c"]) {
+    from.put(`app/${key}`, key === "b" ? "new" : "old");
+    await clientOf([to]).put(`app/${key}`, "old");
+  }
+  await clientOf([to]).put("other", "1");
+  const { scan } = Keyspace.prototype;
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(Keyspace.prototype, "scan").mockImplementation(async function* (this: Keyspace, options) {
+    for await (const keyValue of scan.call(this, options)) {
+      yield keyValue;
+      throw new RstoreError("compacted", "history was compacted");
+    }
+  });
+  const stderr = expect.stringContaining("3 keys, 1 of them written, 0 others deleted");
+  expect(await run("--prefix", "app/")).toMatchObject({ code: 0, stderr });
 });
 
 test("a dry run names a key that is empty without its prefix", async () => {

@@ -278,6 +278,7 @@ class EtcdImport {
       await follower.run(() => this.#until, isOver);
     } finally {
       this.#total.followed += follower.changes;
+      mirror.reach(follower.received);
     }
     if (this.#failure !== undefined) throw this.#failure;
     return isLost ? undefined : this.#until;

@@ -10,6 +10,7 @@ import type { LeaseCopies } from "./lease-copies.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
 import { OwnRevisions } from "./own-revisions.ts";
 import { QueueOrder } from "./queue-order.ts";
+import { scanNewest } from "./scan-newest.ts";
 
 /** Limit of rstore. */
 const keyMaxBytes = 1_024;
@@ -29,6 +30,13 @@ export class KeyList {
     this.count++;
     if (this.named.length < namedMax) this.named.push(Buffer.concat([prefix, key]));
   }
+}
+
+/** The state of a key in rstore when a copy read it. */
+interface Found {
+  /** 0n: the key did not exist. */
+  readonly modRevision: bigint;
+  readonly hasLease: boolean;
 }
 
 export interface Counts {
@@ -74,6 +82,8 @@ export class Mirror {
   readonly #options: MirrorOptions;
   readonly #rstore: Keyspace;
   readonly #own = new OwnRevisions();
+  /** This import has copied all changes of etcd up to this revision. */
+  #reached = 0n;
 
   constructor(options: MirrorOptions) {
     this.#options = options;
@@ -82,6 +92,11 @@ export class Mirror {
 
   window(): PutWindow<Change> {
     return new PutWindow((change) => this.#write(change));
+  }
+
+  /** Records that a follower has written all changes of etcd up to a revision. */
+  reach(revision: bigint): void {
+    this.#reached = revision;
   }
 
   /** Finds keys that prevent an import. Reads no values. */
@@ -113,23 +128,25 @@ export class Mirror {
 
   /**
    * Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. Keys that other programs
-   * have written since the check stay as they are. So does a key whose lease this import has not copied and etcd does
+   * have changed since the check stay as they are. So does a key whose lease this import has not copied and etcd does
    * not have: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
    */
   async copy(revision: bigint, shown: (keys: number, total: number) => void): Promise<Counts> {
     const { deleteExtra, leases } = this.#options;
     const counts: Counts = { keys: 0, written: 0, deleted: 0 };
     const beganMs = performance.now();
-    const window = new PutWindow<Change & { readonly isThere: boolean }>(async (change) => {
-      if (change.isThere) {
-        // The lease needs renewals, too. If it has expired since the scan began, it took the key with it.
-        await leases.ensure(change.lease);
-        if (!leases.wasMissingSince(change.lease, beganMs)) return;
-      }
-      if (change.isDeleted) counts.deleted++;
-      else counts.written++;
-      await this.#write(change);
-    });
+    const window = new PutWindow<Change & { readonly isThere: boolean; readonly found: Found }>(
+      async (change) => {
+        if (change.isThere) {
+          // The lease needs renewals, too. If it has expired since the scan began, it took the key with it.
+          await leases.ensure(change.lease);
+          if (!leases.wasMissingSince(change.lease, beganMs)) return;
+        }
+        if (!(await this.#replace(change.found, change))) return;
+        if (change.isDeleted) counts.deleted++;
+        else counts.written++;
+      },
+    );
     const hasEnded = this.#endedLeases();
     let total = 0;
     try {
@@ -139,15 +156,17 @@ export class Mirror {
         shown(counts.keys, total);
         const isThere = isSame(sides);
         if (isThere && left?.lease === 0n) continue;
-        if (!isThere && right !== undefined && !this.#own.has(right.modRevision)) continue;
+        if (!isThere && this.#isChangedByOthers(sides)) continue;
         const mayStay = left === undefined && !deleteExtra && !leases.hasCopied(right?.lease ?? 0n);
         if (mayStay && (await hasEnded(right))) continue;
         const change = left ?? { key, value: noBytes, lease: 0n };
-        await window.add(counts.keys, { ...change, isDeleted: left === undefined, isThere });
+        const found = { modRevision: right?.modRevision ?? 0n, hasLease: right?.lease !== undefined };
+        await window.add(counts.keys, { ...change, isDeleted: left === undefined, isThere, found });
       }
     } finally {
       await window.settled();
     }
+    this.#reached = revision;
     return counts;
   }
 
@@ -204,28 +223,50 @@ export class Mirror {
     options: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
   ): AsyncGenerator<Sides<StoredKey, KeyValue>, void, undefined> {
     const { keysOnly = false } = options;
-    return mergeSides(this.#options.range.keys(revision, options), this.#rstore.scan({ keysOnly }));
+    return mergeSides(this.#options.range.keys(revision, options), scanNewest(this.#rstore, keysOnly));
   }
 
-  async #write({ key, value, lease, isDeleted }: Change): Promise<void> {
-    const { range, leases, patienceMs: timeoutMs } = this.#options;
+  /** Whether another program has written or deleted the key in rstore. A missing key with a lease may have expired. */
+  #isChangedByOthers({ left, right }: Sides<StoredKey, KeyValue>): boolean {
+    if (right !== undefined) return !this.#own.has(right.modRevision);
+    return left?.lease === 0n && left.modRevision <= this.#reached;
+  }
+
+  /** Resolves to false, and writes nothing, if another program has changed the key since the copy read it. */
+  async #replace({ modRevision, hasLease }: Found, change: Change): Promise<boolean> {
+    // The key may have ended with its lease.
+    for (const expectedModRevision of hasLease ? [modRevision, 0n] : [modRevision]) {
+      try {
+        await this.#write(change, { expectedModRevision });
+        return true;
+      } catch (error) {
+        if (!(error instanceof RstoreError && error.reason === "compare-failed")) throw error;
+      }
+    }
+    return false;
+  }
+
+  async #write(change: Change, condition: { readonly expectedModRevision?: bigint } = {}): Promise<void> {
+    const { key, value, lease, isDeleted } = change;
+    const { range, leases, patienceMs } = this.#options;
+    const options = { timeoutMs: patienceMs, ...condition };
     try {
       // etcd has deleted the keys of an expired lease.
       const isGone = isDeleted || (lease !== 0n && !(await leases.ensure(lease)));
       if (isGone) {
-        await this.#rstore.delete(key, { timeoutMs });
+        await this.#rstore.delete(key, options);
         return;
       }
-      const { revision } = await this.#rstore.put(key, value, { timeoutMs, ...(lease !== 0n && { lease }) });
+      const { revision } = await this.#rstore.put(key, value, { ...options, ...(lease !== 0n && { lease }) });
       this.#own.addWritten(revision);
     } catch (error) {
-      if (!(error instanceof RstoreError)) throw error;
+      if (!(error instanceof RstoreError) || error.reason === "compare-failed") throw error;
       if (error.reason !== "lease-not-found") {
         const message = `key ${printable(Buffer.concat([range.prefix, key]), "utf8")}: ${error.message}`;
         throw new CliError(exitCodeFrom(error), message, { cause: error });
       }
       leases.lose(lease);
-      await this.#write({ key, value, lease, isDeleted });
+      await this.#write(change, condition);
     }
   }
 }
