@@ -53,6 +53,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "peer.connected": null,
   "peer.disconnected": null,
   "peer.lost": "peer",
+  "peer.unreachable": "peer",
   "peer.stream.closed": null,
   "peer.refused": "peer",
   "peer.refuses": "peer",

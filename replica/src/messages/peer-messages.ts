@@ -24,6 +24,14 @@ export const peerMessages = defineMessages({
     meaning: "An open stream to a member ended. It is dialled again.",
     action: "None after a restart of that member; otherwise as for `peer.disconnected`.",
   },
+  "peer.unreachable": {
+    level: "warn",
+    text: "member {peer} can't be reached at {address}: {reason}",
+    fields: { peer: "the other member", address: "the address that was dialled last", reason: "the reason" },
+    repeats: { everyMs: HALF_A_MINUTE_MS, by: ["peer"] },
+    meaning: "Many attempts in a row to connect to a member failed. It is dialled again.",
+    action: "None if that member is stopped. Otherwise check its address, DNS, firewalls and certificates.",
+  },
   "peer.stream.closed": {
     level: "debug",
     text: "the stream of member {peer} was closed: {reason}",

@@ -50,6 +50,9 @@ export interface OutgoingStreamOptions {
 /** A response on a stream is never larger. */
 const ANSWER_MAX_BYTES = 64 * 1024;
 
+/** A warning follows this many failed attempts in a row. With the default backoff they take about 10 s. */
+const FAILURES_UNTIL_WARNING = 20;
+
 /** The reason why an attempt ended. Only "lost" means that the peer's process may have ended. */
 type End = { readonly cause: "lost" | "ended" | "own" | "stopped"; readonly error: PeerError };
 
@@ -78,6 +81,8 @@ export class OutgoingStream {
   #cancelRetry: (() => void) | undefined;
   #roundTripMs: number | undefined;
   #dropped = false;
+  /** Attempts in a row that did not open the stream. */
+  #failures = 0;
 
   constructor(parts: OutgoingParts, options: OutgoingStreamOptions) {
     const { limits, random } = parts;
@@ -298,12 +303,21 @@ export class OutgoingStream {
     const fields = { peer: formatId(peer), stream: kind, reason: error.message };
     log?.record("peer.disconnected", fields);
     if (attempt.token !== undefined) log?.record("peer.lost", { peer: fields.peer, reason: fields.reason });
+    this.#countFailure(attempt, error);
     if (attempt.token !== undefined && cause === "lost") links.lost(attempt.token);
     if (error.refusal !== undefined) handler.refused(attempt.hello, error.refusal);
     // Messages that were written to an open stream may also be lost.
     if (attempt.token !== undefined || dropped > 0) handler.unreachable(peer);
     this.#dropped = false;
     this.#options.ended(attempt.token !== undefined);
+  }
+
+  /** Warns once for each outage. A refusal has a warning of its own. */
+  #countFailure({ token, address }: Attempt, { refusal, message }: PeerError): void {
+    const { peer, kind } = this.#options;
+    this.#failures = token === undefined && refusal === undefined ? this.#failures + 1 : 0;
+    if (this.#failures !== FAILURES_UNTIL_WARNING || kind !== "control") return;
+    this.#parts.log?.record("peer.unreachable", { peer: formatId(peer), address, reason: message });
   }
 
   /** A peer that shuts down ends its streams first and still answers calls for a while. */

@@ -129,6 +129,16 @@ describe("members that require TLS", () => {
     expect(reasons.join()).toMatch(reason);
   });
 
+  test("warn about a member that they can't reach, and name the cause", async () => {
+    const one = await member(1n, { mode: "required" });
+    one.transport.setPeers([{ memberId: 2n, peerUrl: "http://127.0.0.1:1" }]);
+    const warnings = () => lines.filter(({ msgId }) => msgId === "peer.unreachable");
+    await until("the warning", () => warnings().length > 0);
+    expect(warnings()).toMatchObject([
+      { address: "http://127.0.0.1:1", reason: expect.stringContaining("ECONNREFUSED") },
+    ]);
+  });
+
   test("accept the name of a peer when they dial its address", async () => {
     const names = { hosts: ["two.peers.example"] };
     const [one, two] = [
