@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { type BackupBlock, BackupReader } from "./backup-reader.ts";
 import { BackupWriter, type WriterOptions } from "./backup-writer.ts";
@@ -105,8 +106,9 @@ describe("a backup file", () => {
     );
     await expect(read([...(await write()), ...(await write())])).rejects.toThrow("more data follows its end");
     await expect(read([Buffer.from("SQLite format 3")])).rejects.toThrow(
-      "x.backup is not a backup of rstore",
+      /x.backup is not a backup of rstore$/,
     );
+    await expect(read([gzipSync("a snapshot")])).rejects.toThrow("compressed file: unpack it first");
   });
 
   it("is refused without its key, and with another one", async () => {

@@ -54,6 +54,9 @@ export function encodeHeader(header: BackupHeader): Buffer {
   return bytes;
 }
 
+/** The first bytes of gzip, zip, zstd and xz, in which other tools keep the snapshots of etcd. */
+const PACKED = /^(1f8b|504b0304|28b52ffd|fd377a58)/;
+
 export async function readHeader(
   source: ByteSource,
   name: string,
@@ -62,7 +65,9 @@ export async function readHeader(
   const begins = fixed.subarray(0, MAGIC.length);
   if (fixed.length === 0) throw new BackupError(`${name} is empty`);
   if (!begins.equals(MAGIC.subarray(0, begins.length))) {
-    throw new BackupError(`${name} is not a backup of rstore`);
+    const isPacked = PACKED.test(Buffer.from(begins).toString("hex"));
+    const advice = isPacked ? ". It is a compressed file: unpack it first" : "";
+    throw new BackupError(`${name} is not a backup of rstore${advice}`);
   }
   if (fixed.length < FIXED_BYTES) throw new BackupError(`${name} is cut off in its header`);
   const version = fixed.readUInt32BE(MAGIC.length);
