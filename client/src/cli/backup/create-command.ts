@@ -7,6 +7,7 @@ import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
 import { MissingKeyError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
+import { type ClusterChoice, chooseCluster, nextChoice } from "./cluster-choice.ts";
 import { type CreateOptions, createNext } from "./create-backup.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
 import type { FollowOptions } from "./follow.ts";
@@ -23,6 +24,9 @@ import type { BackupTarget } from "./targets/target.types.ts";
 
 /** The check is rare, because S3 needs hundreds of requests to list a month of increments. */
 const CHECK_EVERY_MS = 600_000;
+
+/** A second cluster is noticed within this time, also if increments are rare. */
+const CHOOSE_EVERY_MAX_MS = 60_000;
 
 export interface CreateFlags {
   readonly incremental?: boolean;
@@ -79,10 +83,12 @@ export async function runCreate(context: CommandContext, place: string, flags: C
         flags.statusListen,
       );
     else {
+      const { endpoints, problem } = await chooseCluster(context);
+      if (problem !== undefined) options.say(problem);
       const earlier =
         flags.incremental === true ? await continued(target, await listed(target), options) : [];
       const create = (client: Client) => createNext(client, target, { ...options, earlier });
-      await show(await context.withClient(create, { discover: true }));
+      await show(await context.withClient(create, { endpoints, discover: true }));
     }
   } finally {
     progress.clear();
@@ -108,9 +114,33 @@ async function follow(
   const { serveStatus } = await import("./status-server.ts");
   const server = statusAddress && (await serveStatus(state, statusAddress));
   try {
-    await followFrom(context, target, { ...options, state });
+    await followChosen(context, target, { ...options, state });
   } finally {
     server?.close();
+  }
+}
+
+/** Follows one cluster at a time, and starts again when endpoints of other clusters appear or go. */
+async function followChosen(
+  context: CommandContext,
+  target: BackupTarget,
+  options: FollowOptions,
+): Promise<void> {
+  const { state, say } = options;
+  const chosen = ({ problem }: ClusterChoice): void => {
+    if (problem !== undefined && problem !== state.clusterProblem) say(problem);
+    state.clusterProblem = problem;
+  };
+  const everyMs = Math.min(options.everyMs, CHOOSE_EVERY_MAX_MS);
+  let choice = await chooseCluster(context);
+  chosen(choice);
+  while (!options.signal.aborted) {
+    const ending = new AbortController();
+    const signal = AbortSignal.any([options.signal, ending.signal]);
+    [choice] = await Promise.all([
+      nextChoice(context, choice, { everyMs, signal, chosen }).finally(() => ending.abort()),
+      followFrom(context, target, { ...options, signal }, choice).finally(() => ending.abort()),
+    ]);
   }
 }
 
@@ -118,9 +148,11 @@ async function followFrom(
   context: CommandContext,
   target: BackupTarget,
   options: FollowOptions,
+  { clusterId, endpoints }: ClusterChoice,
 ): Promise<void> {
-  const entries = await listed(target);
-  options.state.listed(entries);
+  const all = await listed(target);
+  options.state.listed(all);
+  const entries = all.filter((entry) => clusterId === undefined || entry.clusterId === clusterId);
   const fullMs = entries.reduce(
     (newest, { afterRevision, timeMs }) => (afterRevision === 0 ? Math.max(newest, timeMs) : newest),
     Number.NEGATIVE_INFINITY,
@@ -128,6 +160,7 @@ async function followFrom(
   const { Follower } = await import("./follow.ts");
   const [last] = await continued(target, entries, options);
   await context.withClient((client) => new Follower(client, target, options).run(last, fullMs), {
+    endpoints,
     discover: true,
   });
 }

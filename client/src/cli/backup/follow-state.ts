@@ -7,12 +7,14 @@ export interface FollowReport {
   readonly newestTime: string | undefined;
   /** The newest revision in the backups. */
   readonly revision: number | undefined;
-  /** Why the last increment or the last full copy failed; undefined: neither did. */
+  /** Why the last increment or the last full copy failed, or which cluster has no backups. */
   readonly problem: string | undefined;
 }
 
 /** Remembers how far the backups of the followed store reach. */
 export class FollowState {
+  /** Set while the endpoints belong to several clusters, of which only one is backed up. */
+  clusterProblem: string | undefined;
   /** Times of the oldest full copies, by cluster. */
   #oldestMs: ReadonlyMap<string, number> = new Map();
   #newest: { readonly clusterId: string; readonly revision: number; readonly timeMs: number } | undefined;
@@ -55,7 +57,7 @@ export class FollowState {
       oldestTime: oldestMs === undefined ? undefined : new Date(oldestMs).toISOString(),
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,
-      problem: this.#problem ?? this.#copyProblem,
+      problem: this.#problem ?? this.#copyProblem ?? this.clusterProblem,
     };
   }
 }

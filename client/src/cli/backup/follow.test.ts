@@ -244,3 +244,9 @@ it("the state shows that full copies fail while increments succeed", async () =>
   target.room = 10;
   await eventually(() => expect(state.report.problem).toBeUndefined());
 });
+
+it("the state shows a second cluster while backups succeed (B3)", async () => {
+  const { state } = await follow(new Source(), 3_600_000);
+  state.clusterProblem = "different clusters";
+  await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: "different clusters" }));
+});
