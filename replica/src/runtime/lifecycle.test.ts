@@ -97,7 +97,8 @@ describe("what a replica is", () => {
     const writing = vi.spyOn(lifecycle.member!.loop, "writingSinceMs", "get");
     writing.mockReturnValue(systemClock.nowMs() - 60_000);
     expect(replica.readiness()).toEqual([]);
-    expect(replica.status().problems).toContainEqual(expect.stringContaining("has not completed a write"));
+    const stalled = /has not completed a write.*the disk.*too many files are open/;
+    expect(replica.status().problems).toContainEqual(expect.stringMatching(stalled));
     lifecycle.removedAt(5n);
     expect(replica.readiness()).toEqual([expect.stringContaining('"rstore reset"')]);
   });

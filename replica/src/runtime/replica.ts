@@ -153,7 +153,7 @@ export class Replica implements ReplicaApi, StateReads {
     const sinceMs = this.#lifecycle.member?.loop.writingSinceMs;
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
     if (sinceMs === undefined || clock.nowMs() - sinceMs < allowedMs) return undefined;
-    return `the disk has not completed a write for more than ${allowedMs / 1000} s, so this member stores nothing: look at the disk (dmesg)`;
+    return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: look at the disk (dmesg), and for "too many files are open" in the log`;
   }
 
   #notServing(leaderlessMs: number): readonly string[] {
