@@ -185,7 +185,11 @@ describe("a Kubernetes service account", () => {
       const message = expect.stringContaining(`the token is not accepted: ${why}`);
       await expect(refusal(claims)).rejects.toMatchObject({ reason: "unauthenticated", message });
     }
-    expect(await read(next.token()), "worth a retry, since keys follow later").toBe("not-ready");
+    const early = clientWith({ token: await next.token() }).get("app/a");
+    await expect(early, "worth a retry, since keys follow later").rejects.toMatchObject({
+      reason: "not-ready",
+      message: expect.stringContaining("rstore access set-issuer"),
+    });
     await trust(known.jwk, next.jwk);
     expect(await read(next.token())).toBe("served");
   });
