@@ -12,7 +12,9 @@ function linesOf(log: string, request: string): Map<string, Readonly<Record<stri
 }
 
 describe("the id of a request", { timeout: 60_000 }, () => {
-  const cluster = useCluster(3, { settings: { logLevel: "debug", logFormat: "json" } });
+  // The first test needs the same leader throughout, also on a busy machine.
+  const settings = { logLevel: "debug", logFormat: "json", electionTimeoutMs: 10_000 } as const;
+  const cluster = useCluster(3, { settings });
 
   it("is in the logs from the client's call through a follower to the apply on the leader", async () => {
     const [leader, follower] = [await cluster().leader(), await cluster().follower()];
