@@ -23,6 +23,8 @@ export function launchBrowser(): Promise<Browser> {
   const isRoot = process.getuid?.() === 0;
   return chromium.launch({
     executablePath: chromiumPath,
+    // Chromium creates a Unix socket there, whose path may have only about 100 bytes.
+    env: { ...process.env, TMPDIR: "/tmp" },
     args: isRoot ? [...offline, "--no-sandbox"] : offline,
   });
 }
