@@ -86,14 +86,19 @@ async function follow(
   source: Source,
   fullEveryMs: number,
   fullMs = Number.NEGATIVE_INFINITY,
-  { target = new MemoryTarget(), keepMs = undefined as number | undefined, checkEveryMs = 3_600_000 } = {},
+  {
+    target = new MemoryTarget(),
+    keepMs = undefined as number | undefined,
+    checkEveryMs = 3_600_000,
+    everyMs = 1,
+  } = {},
 ) {
   const client = clientOf([await replica({ readBackup: (request) => source.readBackup(request) })]);
   const ending = new AbortController();
   const said: string[] = [];
   const state = new FollowState();
   const follower = new Follower(client, target, {
-    everyMs: 1,
+    everyMs,
     checkEveryMs,
     fullEveryMs,
     keepMs,
@@ -185,6 +190,15 @@ it("an answer that is cut off counts as a failure, not as a store without change
   const { target, said } = await follow(source, 3_600_000, Date.now());
   await eventually(() => expect(said.join()).toContain("ended the backup before it was complete"));
   expect(target.names).toEqual([]);
+});
+
+it("a nightly backup that fails is tried again soon, and not the next night", async () => {
+  const source = new Source();
+  source.isCutOff = true;
+  const { target, said } = await follow(source, 7 * 86_400_000, Date.now(), { everyMs: 86_400_000 });
+  await eventually(() => expect(said.join()).toContain("Trying again"));
+  source.isCutOff = false;
+  await eventually(() => expect(target.names).toEqual(["5-10"]));
 });
 
 it("the state says from when to when a restore is possible, and why the last attempt failed", async () => {

@@ -29,6 +29,10 @@ const QUIET_MAX_MS = 600_000;
 /** A failure that lasts is reported this often. */
 const REPORT_EVERY_MS = 60_000;
 
+/** After a failure, the next attempt does not wait for a long interval. The pause doubles between these limits. */
+const RETRY_MIN_MS = 1_000;
+const RETRY_MAX_MS = 300_000;
+
 /**
  * Writes increments until the signal is aborted, and full copies beside them, so that a long copy delays no increment.
  * Failures are reported and tried again.
@@ -62,9 +66,17 @@ export class Follower {
     // The time of a copy may be in the future if a clock was wrong.
     this.#copyDueMs = performance.now() + fullEveryMs - Math.max(0, Date.now() - fullMs);
     const checking = this.#keepChecking();
+    let retryMs = RETRY_MIN_MS;
     while (!signal.aborted) {
-      const dueMs = performance.now() + everyMs;
-      await this.#step().catch((error: unknown) => this.#report(error));
+      let dueMs = performance.now() + everyMs;
+      try {
+        await this.#step();
+        retryMs = RETRY_MIN_MS;
+      } catch (error) {
+        this.#report(error);
+        dueMs = Math.min(dueMs, performance.now() + retryMs);
+        retryMs = Math.min(2 * retryMs, RETRY_MAX_MS);
+      }
       const leftMs = Math.max(0, dueMs - performance.now());
       await wait(leftMs, undefined, { signal }).catch(() => {});
     }
