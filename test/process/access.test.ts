@@ -85,6 +85,9 @@ it("users, rights and logins hold on every member, also after all have restarted
   expect(await run(url, "access status", "", env)).toBe("access control is on; you are root\n");
   // On the port for members, an administrator needs no password.
   await run(cluster.replica(2).peerUrl, "user passwd root", "found again");
+  await expect
+    .poll(() => cluster.replica(2).log())
+    .toContain("on the port for members asks for set-password");
   env.RSTORE_USER = "root:found again";
   const hashes = await run(url, "hash -o json", "", env);
   expect(JSON.parse(hashes)).toMatchObject({ equal: true });

@@ -64,6 +64,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "peer.forward.failed": null,
   "peer.plain": null,
   "peer.call.refused": null,
+  "peer.access": null,
   "peer.snapshot.failed": "snapshot",
   "request.received": null,
   "request.forwarded": null,

@@ -101,6 +101,14 @@ export const peerMessages = defineMessages({
     meaning: "With `--peer-tls required`, only an administrator may change the members or reset one.",
     action: "Make a certificate by `rstore certificates --admin NAME`, and give it to the caller.",
   },
+  "peer.access": {
+    level: "info",
+    text: "a caller on the port for members asks for {action}",
+    fields: { action: "the change of users, roles or access control" },
+    meaning:
+      "Such a call needs no user, and the audit log does not have it. The operator makes these calls, too.",
+    action: "If nobody expected it, check who can reach that port, and set `--peer-tls required`.",
+  },
   "peer.address.invalid": {
     level: "error",
     text: "the peer URL of member {peer} cannot be used: {peerUrl}",

@@ -18,8 +18,12 @@ export function ownAccessRoutes(
   const api = {
     answerState: () => replica.answerState(),
     read: <T>(read: ReadOptions, now: (state: StateReads) => T | Promise<T>) => replica.read(read, now),
-    write: (operations: readonly WriteOperation[], write: WriteOptions) =>
-      replica.writeOwn(operations, write),
+    write: (operations: readonly WriteOperation[], write: WriteOptions) => {
+      for (const one of operations) {
+        if (one.type === "access") options.log?.record("peer.access", { action: one.change.action });
+      }
+      return replica.writeOwn(operations, write);
+    },
   };
   const admit = (context: HandlerContext): void => assertAdministrator(context, options.log);
   return accessRoutes(new AccessCalls({ api, logins }), options, admit);
