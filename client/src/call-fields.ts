@@ -33,7 +33,7 @@ export function flagField(value: unknown, field: string): boolean {
   throw invalidField(field, `must be true or false, not ${nameOf(value)}`);
 }
 
-/** The name of a lock, an election or a queue. Programs without one would all share the same name. */
+/** Checks the name of a lock, an election or a queue. If it could be empty, unrelated programs would share it. */
 export function nameField(value: unknown): void {
   if (value === "") throw invalidField("name", "must not be empty");
   if (typeof value !== "string") throw invalidField("name", `must be a string, not ${nameOf(value)}`);

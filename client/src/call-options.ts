@@ -19,12 +19,12 @@ export function checkedTimeoutMs(options: CallOptions, defaultMs: number): numbe
   throw new RstoreError("deadline-exceeded", `timeoutMs is ${timeoutMs}: no time is left; nothing was sent`);
 }
 
-/** For methods that ignore unknown options. A default parameter replaces only undefined. */
+/** Refuses null as options, because a default parameter replaces only undefined. */
 export function refuseNullOptions(options: object, method: string): void {
   if (options === null) throw invalidField(`the options of ${method}`, "must be an object, not null");
 }
 
-/** For methods without options, to which a program may give the options of a similar method. */
+/** Refuses options for a method that has none. A caller may confuse it with a similar method. */
 export function refuseOptions(options: unknown, method: string, advice: string): void {
   if (options !== undefined) throw invalidField(`the options of ${method}`, `are not supported: ${advice}`);
 }

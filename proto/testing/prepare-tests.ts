@@ -29,7 +29,7 @@ const testVariable = new RegExp(
 
 /** Whether tests and their processes may see a variable of the developer's shell. */
 export function isPassedToTests(name: string): boolean {
-  // With it, Node.js and the compiler put colours into the output that tests compare.
+  // This variable makes Node.js and the compiler put colours into the output that tests compare.
   if (name === "FORCE_COLOR") return false;
   return !programVariable.test(name) || testVariable.test(name);
 }

@@ -23,7 +23,7 @@ export function launchBrowser(): Promise<Browser> {
   const isRoot = process.getuid?.() === 0;
   return chromium.launch({
     executablePath: chromiumPath,
-    // Chromium creates a Unix socket there, whose path may have only about 100 bytes.
+    // Chromium creates a Unix socket in TMPDIR, and the path of a socket may have only about 100 bytes.
     env: { ...process.env, TMPDIR: "/tmp" },
     args: isRoot ? [...offline, "--no-sandbox"] : offline,
   });

@@ -49,7 +49,7 @@ export async function startApiServer(
     `--etcd-servers=${(etcdUrls ?? [etcd!.url]).join(",")}`,
     `--cert-dir=${join(folder, "certificates")}`,
     "--bind-address=127.0.0.1",
-    // Without it the API server needs a default route.
+    // Without this flag the API server needs a default route.
     "--advertise-address=127.0.0.1",
     `--secure-port=${port}`,
     // Each store of a fleet needs two addresses.

@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 
-/** Options that prevent changes. After an empty variable without quotes, the option before would take one as its value. */
+/** Options that prevent changes. In `--prefix $EMPTY --dry-run`, the parser would take `--dry-run` for the prefix. */
 const safeguards = ["--dry-run", "--skip-existing"];
 
 /**

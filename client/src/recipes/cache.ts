@@ -154,7 +154,7 @@ export class PrefixCache {
       if (events.length > 0) this.#options.onChange?.(events);
     } catch (error) {
       if (this.#revision === 0n) throw error;
-      // If the error ended the cache, a program that uses only onChange would not notice that.
+      // The error must not end the cache: a program that uses only onChange would never notice.
       queueMicrotask(() => {
         throw error;
       });

@@ -79,7 +79,7 @@ function withAuthorities(own: X509Certificate, candidates: Certificates): Certif
   return [...found];
 }
 
-/** `checkIssued` would refuse a server's certificate, which may not sign others. */
+/** Does not use `checkIssued`, which refuses a self-signed certificate that is no authority. */
 function isSelfSigned(certificate: X509Certificate): boolean {
   return certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
 }

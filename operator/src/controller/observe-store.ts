@@ -25,7 +25,7 @@ import type { StoreMemory } from "./store-memories.ts";
 import { nameOf } from "./store-memories.ts";
 
 export type Observed = ActContext & {
-  /** Of the replicas, if all have the same. */
+  /** The version of the replicas, if all have the same one. */
   readonly version: string | undefined;
   readonly lostFields: LostFields | undefined;
 };

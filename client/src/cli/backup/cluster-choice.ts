@@ -38,7 +38,7 @@ export async function chooseCluster(
     (a, b) => leads(b) - leads(a) || of(b).length - of(a).length || stays(b) - stays(a),
   );
   if (chosen === undefined) return earlier;
-  // A silent endpoint stays in or out, because each change interrupts a full copy.
+  // The earlier decision holds for a silent endpoint, because a change of the endpoints interrupts a full copy.
   const endpoints = context.endpoints.filter((url) => {
     const answer = answers.find(({ endpoint }) => endpoint === url);
     return answer === undefined ? earlier.endpoints.includes(url) : answer.clusterId === chosen;

@@ -58,7 +58,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
   const ending = new AbortController();
   const releaseSignals = takeSignals(
     (signal) => {
-      // Node.js undoes what nohup does to SIGHUP. Under nohup, no output is a terminal.
+      // nohup ignores SIGHUP, but Node.js resets that at its start. So it is ignored here if no output is a terminal.
       if (signal !== "SIGHUP" || io.stdout.isTTY === true || io.stderr.isTTY === true) ending.abort();
     },
     ["SIGINT", "SIGTERM", "SIGHUP"],
@@ -113,7 +113,7 @@ async function follow(
   options: Omit<FollowOptions, "state">,
   statusAddress: ListenAddress | undefined,
 ): Promise<void> {
-  // Its output is only a log. The backups go on when journald restarts.
+  // The output is only a log. The backups must go on when its reader ends, as journald does at a restart.
   context.io.outliveReader?.();
   const { FollowState } = await import("./follow-state.ts");
   const state = new FollowState();

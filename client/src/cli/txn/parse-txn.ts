@@ -242,7 +242,7 @@ function getFrom(request: Request): TxnOperation {
 
 function deleteFrom(request: Request): TxnOperation {
   const { key, rangeEnd, prefix, toEnd } = keysFrom("del", request);
-  // Unlike etcdctl, because an empty variable of a script would delete all keys.
+  // etcdctl accepts this. It is refused here, because an empty variable of a script would delete all keys.
   if (key.length === 0 && (prefix || toEnd)) {
     throw new SyntaxProblem('the key is empty. To delete all keys, write: del "\\x00" --from-key');
   }
