@@ -98,6 +98,20 @@ test("a watch fails with the name of the limit if no replica has a free place", 
   expect(error).toMatchObject({ reason: "limit-exceeded", facts: { subject: "watches_max" } });
 });
 
+test("a watch ends with the reason compacted if another cluster answers after a failure", async () => {
+  const clusterIds = [1n, 1n, 2n];
+  const fake = await replica({
+    watch: async function* ({ watches: [target] }) {
+      const header = { clusterId: clusterIds.shift() ?? 2n };
+      yield { header, response: { case: "started", value: { id: target!.id, startRevision: 5n } } };
+      throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
+    },
+  });
+  const error = await failure(clientOf([fake]).watch({ key: "a" }).changes().next());
+  expect(error).toMatchObject({ reason: "compacted", facts: { subject: "cluster" } });
+  expect(clusterIds).toEqual([]);
+});
+
 test("a watch can be used by only one loop", async () => {
   const { client } = await watched([[{ revision: 5n, keys: "a" }]]);
   const watch = client.watch({ key: "a" });

@@ -8,7 +8,7 @@ import {
   type Event as WireEvent,
 } from "@rstore/proto/rstore/v1/watch";
 import { AttemptError, attemptErrorFromAnswer } from "./attempt-error.ts";
-import { keyAfter } from "./bytes.ts";
+import { idText, keyAfter } from "./bytes.ts";
 import { flagField, invalidField, revisionField } from "./call-fields.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
@@ -42,6 +42,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #first: Promise<IteratorResult<WatchChanges, void>> | undefined;
   #isLooped = false;
   #revision: bigint;
+  /** The cluster in which the watch has started; 0n before that. */
+  #clusterId = 0n;
 
   /** @internal Made by {@link Keyspace.watch}. */
   constructor(calls: Calls, scope: KeyScope, target: KeyTarget, options: WatchOptions) {
@@ -171,10 +173,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
     position.resume();
     const request = { watches: [target], progressIntervalMs: BigInt(progressIntervalMs) };
     const responses = streamMessages(endpoint, WatchService.method.watch, request, signal);
-    for await (const { response } of withinSilence(responses, silenceMaxMs, () => silent(endpoint))) {
+    for await (const { header, response } of withinSilence(responses, silenceMaxMs, () => silent(endpoint))) {
       heard();
       switch (response.case) {
         case "started":
+          this.#expectCluster(header?.clusterId ?? 0n);
           if (position.next === 0n) {
             position.next = response.value.startRevision;
             this.#revision = position.next - 1n;
@@ -196,6 +199,14 @@ export class Watch implements AsyncIterable<WatchEvent> {
       }
     }
     throw new AttemptError("unavailable", `${endpoint.url} ended the watch`, { applied: "no" });
+  }
+
+  /** The revisions of another cluster are unrelated. The watch would miss all changes until that cluster reaches its position. */
+  #expectCluster(found: bigint): void {
+    if (this.#clusterId === 0n) this.#clusterId = found;
+    if (found === this.#clusterId) return;
+    const message = `the watch began in cluster ${idText(this.#clusterId)}, and now cluster ${idText(found)} answers, which has another history: read the keys again, and start a new watch`;
+    throw new RstoreError("compacted", message, { facts: { subject: "cluster" } });
   }
 
   #changesOf({ revision, partial }: WatchEvents, events: readonly WireEvent[]): WatchChanges {

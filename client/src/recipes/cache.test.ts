@@ -1,15 +1,17 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { bytesFrom, jsonFrom } from "../bytes.ts";
+import { bytesFrom, jsonFrom, textFrom } from "../bytes.ts";
+import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { WatchEvent } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
+import { leaders } from "./election.ts";
 
 /** The key "limit" has these values at the revisions 1, 2 and so on. The first one is the state. */
 function storeWith(...texts: readonly string[]): Keyspace {
   async function* changes(): AsyncGenerator<unknown> {
     for (const [at, text] of texts.entries()) {
-      const keyValue = { key: bytesFrom("limit"), value: bytesFrom(text) };
       const revision = BigInt(at + 1);
+      const keyValue = { key: bytesFrom("limit"), value: bytesFrom(text), modRevision: revision };
       yield { events: [{ ...keyValue, keyValue, revision }], isState: at === 0, partial: false, revision };
     }
     await new Promise(() => {});
@@ -31,4 +33,49 @@ test("a cache goes on after onChange has thrown, and reports the error as uncaug
 test("a cache does not open if onChange throws for the first keys", async () => {
   const onChange = ([event]: readonly WatchEvent[]): void => jsonFrom(event!.value);
   await expect(PrefixCache.open(storeWith("{"), { onChange })).rejects.toThrow(SyntaxError);
+});
+
+/** Each state comes from another cluster, and has one key of the revision 2. `replace` ends the present cluster. */
+function replacedStore(
+  ...states: readonly { revision: bigint; key: string; text: string; lease?: bigint }[]
+) {
+  const left = [...states];
+  let ended = Promise.withResolvers<never>();
+  async function* changes(): AsyncGenerator<unknown> {
+    const { revision, key, text, lease } = left.shift()!;
+    const keyValue = {
+      key: bytesFrom(key),
+      value: bytesFrom(text),
+      createRevision: 2n,
+      modRevision: 2n,
+      lease,
+    };
+    ended = Promise.withResolvers();
+    yield { events: [{ ...keyValue, keyValue, revision: 2n }], isState: true, partial: false, revision };
+    await ended.promise;
+  }
+  const store = { watch: () => ({ changes }), prefix: () => store } as unknown as Keyspace;
+  return { store, replace: () => ended.reject(new RstoreError("compacted", "another cluster answers")) };
+}
+
+test("a cache reports the new value of a key that has the same revision in another cluster", async () => {
+  const { store, replace } = replacedStore(
+    { revision: 9n, key: "limit", text: "1" },
+    { revision: 2n, key: "limit", text: "2" },
+  );
+  const texts: string[] = [];
+  await PrefixCache.open(store, { onChange: ([event]) => void texts.push(textFrom(event!.value)) });
+  replace();
+  await expect.poll(() => texts).toEqual(["1", "2"]);
+});
+
+test("an observer reports the leader in another cluster, whose revision is lower", async () => {
+  const { store, replace } = replacedStore(
+    { revision: 9n, key: "a", text: "old", lease: 0xan },
+    { revision: 2n, key: "b", text: "new", lease: 0xbn },
+  );
+  const observer = leaders(store, "billing");
+  expect((await observer.next()).value).toBe("old");
+  replace();
+  expect((await observer.next()).value).toBe("new");
 });

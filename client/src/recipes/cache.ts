@@ -28,7 +28,7 @@ export class PrefixCache {
   #keyValues = new Map<string, KeyValue>();
   #revision = 0n;
   #failure: unknown;
-  /** Called when the revision increases. */
+  /** Called after each update, and when the watch fails. */
   readonly #waiting = new Set<() => void>();
 
   private constructor(store: Keyspace, options: CacheOptions) {
@@ -83,9 +83,12 @@ export class PrefixCache {
    */
   async reached(revision: bigint): Promise<void> {
     const wanted = revisionField(revision, "revision");
-    while (this.revision < wanted) {
-      await new Promise<void>((resolve) => this.#waiting.add(resolve));
-    }
+    while (this.revision < wanted) await this.nextUpdate();
+  }
+
+  /** @internal Resolves after the next update, or when the watch fails. */
+  nextUpdate(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.add(resolve));
   }
 
   close(): void {
@@ -104,7 +107,7 @@ export class PrefixCache {
       try {
         await this.#follow(either);
       } catch (error) {
-        // The connection was lost for longer than the history is kept, so the cache is read again.
+        // The connection was lost for longer than the history is kept, or another cluster answers.
         if (!(error instanceof RstoreError && error.reason === "compacted")) throw error;
       }
     }
@@ -130,7 +133,7 @@ export class PrefixCache {
     const changed = events.filter((event) => {
       const id = mapKeyFrom(event.key);
       this.#keyValues.set(id, event.keyValue!);
-      const isSame = before.get(id)?.modRevision === event.revision;
+      const isSame = isUnchanged(before.get(id), event.keyValue!);
       before.delete(id);
       return !isSame;
     });
@@ -165,4 +168,10 @@ export class PrefixCache {
     for (const wake of this.#waiting) wake();
     this.#waiting.clear();
   }
+}
+
+/** The revision is not enough, because another cluster may have another value at the same revision. */
+function isUnchanged(before: KeyValue | undefined, { modRevision, value }: KeyValue): boolean {
+  if (before?.modRevision !== modRevision || before.value.length !== value.length) return false;
+  return before.value.every((byte, at) => byte === value[at]);
 }

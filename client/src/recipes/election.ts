@@ -5,6 +5,7 @@ import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
+import type { KeyValue } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
 import { isOfLine, linePrefix, type Turn, type TurnOptions, takeTurn } from "./line.ts";
 
@@ -75,18 +76,19 @@ export async function* leaders(
   checkNames(options, "the options of leaders");
   const cache = await PrefixCache.open(store.prefix(linePrefix(name)), options);
   try {
-    let told: bigint | undefined;
+    let told: string | undefined;
     for (;;) {
-      const { revision } = cache;
-      let first: { readonly createRevision: bigint; readonly value: Uint8Array } | undefined;
+      const updated = cache.nextUpdate();
+      let first: KeyValue | undefined;
       for (const one of cache.values()) {
         if (!isOfLine(textFrom(one.key), one.lease)) continue;
         if (first === undefined || one.createRevision < first.createRevision) first = one;
       }
-      const token = first?.createRevision ?? 0n;
-      if (token !== told) yield first === undefined ? undefined : textFrom(first.value);
-      told = token;
-      await cache.reached(revision + 1n);
+      // In another cluster, the key of another leader may have the same revision.
+      const turn = first === undefined ? "" : `${first.lease}/${first.createRevision}`;
+      if (turn !== told) yield first === undefined ? undefined : textFrom(first.value);
+      told = turn;
+      await updated;
     }
   } finally {
     cache.close();

@@ -68,6 +68,7 @@ function nameOf({ type, key, revision }: WatchEvent, { options }: CommandContext
 
 function withFirstRevision(error: unknown): unknown {
   if (!(error instanceof RstoreError) || error.reason !== "compacted") return error;
+  if (error.facts.subject === "cluster") return error;
   const first = error.facts.revision;
   const advice =
     first === undefined ? "" : `: the oldest available revision is ${first}, so use --from ${first}`;
