@@ -79,6 +79,12 @@ test.each([
   expect(await contents()).toEqual({ a: "1", b: "1", c: "1" });
 });
 
+test("an import does not tell programs to use a loopback address, such as that of a pod", async () => {
+  from.put("a", "1");
+  const stdout = expect.stringContaining("start the programs with the address of rstore instead of etcd");
+  expect(await run("--until-revision", "2")).toMatchObject({ code: 0, stdout });
+});
+
 describe("a change in etcd after the signal that ends a --follow", () => {
   /** Changes etcd while both sides are compared. */
   function runWith(change: () => void) {
@@ -159,6 +165,16 @@ describe("when a follower misses changes and copies all keys again", () => {
   test("it creates the keys that etcd has got in the meantime", async () => {
     expect(await runWith(() => from.put("b", "1"))).toMatchObject({ code: 0 });
     expect(await contents()).toEqual({ a: "new", b: "1" });
+  });
+
+  test("it continues after any number of compactions", async () => {
+    const until = from.revision + 24n;
+    from.onWatch = () => {
+      for (const key of ["a", "b"]) from.put(key, "new");
+      from.compacted = from.revision;
+    };
+    expect(await run("--until-revision", String(until))).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "new", b: "new" });
   });
 
   test("it deletes the keys of a lease that it has copied and that has ended in etcd", async () => {

@@ -8,8 +8,10 @@ import { plural } from "../plural.ts";
 import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 import { Follower, WentBackError } from "./follow.ts";
+import { followReporter } from "./follow-reporter.ts";
+import { keysText } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
-import { type Counts, type KeyList, Mirror } from "./mirror.ts";
+import { type Counts, Mirror } from "./mirror.ts";
 
 export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
   /** Only keys with this prefix are imported. */
@@ -25,9 +27,9 @@ export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
 
 /** Deadline of each call to rstore, with its retries. */
 const patienceMs = 60_000;
-const reportEveryMs = 10_000;
 /** A pass is repeated if etcd compacts its revision meanwhile. */
 const passesMax = 10;
+const stoppedAdvice = "the import has stopped: run it again, and it writes only what differs";
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -210,31 +212,26 @@ class EtcdImport {
 
   /** Copies, follows and compares. Resolves to the revision of etcd that rstore has. */
   async #transfer(): Promise<bigint> {
-    const { context, options } = this.#parts;
-    const reached = await this.#atRevision(async (revision) => {
-      const copied = await this.#bring(revision).catch((error: unknown) => {
-        if (!(error instanceof CompactedError || error instanceof WentBackError))
-          context.progress("the import has stopped: run it again, and it writes only what differs");
-        throw error;
-      });
-      return options.follow ? copied : this.#compare(copied);
-    });
+    if (!this.#parts.options.follow) {
+      return this.#atRevision(async (revision) => this.#compare(await this.#copy(revision)));
+    }
+    const reached = await this.#copyAndFollow();
     // Programs may have begun to write to rstore, so nothing is copied again.
-    return options.follow ? this.#atRevision((revision) => this.#compare(revision), reached) : reached;
+    return this.#atRevision((revision) => this.#compare(revision), reached);
   }
 
-  /** Copies a revision and follows. Resolves to the revision of etcd that rstore has. */
-  async #bring(revision: bigint): Promise<bigint> {
-    const { context, options } = this.#parts;
-    await this.#copy(revision);
-    if (!options.follow || (this.#until !== undefined && this.#until <= revision)) return revision;
-    const followed = await this.#follow(revision);
-    if (followed !== undefined) return followed;
-    context.progress("a lease expired in rstore but not in etcd: comparing all keys again");
-    return this.#bring(await this.#newest());
+  /** Copies all keys again each time the follower can't continue. Resolves to the revision of etcd that rstore has. */
+  async #copyAndFollow(): Promise<bigint> {
+    for (;;) {
+      const copied = await this.#atRevision((revision) => this.#copy(revision));
+      if (this.#until !== undefined && this.#until <= copied) return copied;
+      const followed = await this.#follow(copied);
+      if (followed !== undefined) return followed;
+    }
   }
 
-  async #copy(revision: bigint): Promise<void> {
+  /** Resolves to the revision. */
+  async #copy(revision: bigint): Promise<bigint> {
     const { context, mirror } = this.#parts;
     const bar = new ProgressBar(context.io, "copying");
     try {
@@ -245,8 +242,11 @@ class EtcdImport {
       context.progress(
         `copied revision ${revision} of etcd: ${numberText(keys)} ${plural(keys, "key")}, ${numberText(written)} of them written, ${numberText(deleted)} ${plural(deleted, "other")} deleted`,
       );
-    } finally {
+      return revision;
+    } catch (error) {
       bar.clear();
+      if (!(error instanceof CompactedError)) context.progress(stoppedAdvice);
+      throw error;
     }
   }
 
@@ -257,31 +257,29 @@ class EtcdImport {
     if (this.#until === undefined)
       context.progress("following etcd. Stop the programs that write to it, then press Ctrl-C");
     else context.progress(`following etcd until revision ${this.#until}`);
-    let reported = { atMs: 0, revision: 0n };
+    const report = followReporter(follower, (text) => context.progress(text));
     let isLost = false;
     const isOver = (): boolean => {
+      report();
       isLost ||= leases.takeLost();
-      const nowMs = performance.now();
-      const { newest, behind, changes, problem } = follower;
-      const hasNews = problem !== undefined || newest > reported.revision || behind > 0n;
-      if (nowMs - reported.atMs > reportEveryMs && hasNews) {
-        reported = { atMs: nowMs, revision: newest };
-        context.progress(
-          problem === undefined
-            ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
-            : `etcd does not answer: ${problem}. Trying again`,
-        );
-      }
       return isLost || this.#failure !== undefined;
     };
     try {
       await follower.run(() => this.#until, isOver);
+      if (this.#failure !== undefined) throw this.#failure;
+      if (!isLost) return this.#until;
+      context.progress("a lease expired in rstore but not in etcd: comparing all keys again");
+    } catch (error) {
+      if (!(error instanceof CompactedError)) {
+        if (!(error instanceof WentBackError)) context.progress(stoppedAdvice);
+        throw error;
+      }
+      context.progress(`etcd has compacted revision ${follower.received + 1n}: comparing all keys again`);
     } finally {
       this.#total.followed += follower.changes;
       mirror.reach(follower.received);
     }
-    if (this.#failure !== undefined) throw this.#failure;
-    return isLost ? undefined : this.#until;
+    return undefined;
   }
 
   /** The first signal ends the import at the current revision of etcd. The second one ends the process at once. */
@@ -342,7 +340,7 @@ class EtcdImport {
       [
         `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
         options.follow
-          ? `Next: start the programs with ${context.endpoints.join(",")} instead of etcd. Do not import again after that: it would replace what they write.`
+          ? `Next: start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: it would replace what they write.`
           : "Next: run the import again with --follow, which copies all changes until you switch the programs over.",
         ...(leaseMs === undefined
           ? []
@@ -354,8 +352,9 @@ class EtcdImport {
   }
 }
 
-function keysText({ named, count }: KeyList): string {
-  const names = named.map((key) => `"${printable(key, "utf8")}"`).join(", ");
-  const others = count > named.length ? ` and ${numberText(count - named.length)} others` : "";
-  return `${count === 1 ? "the key" : `${numberText(count)} keys,`} ${names}${others}`;
+/** A loopback address, such as that in a pod, leads to rstore only on this machine. */
+function addressText(endpoints: readonly string[]): string {
+  const isLoopback = (url: string): boolean =>
+    /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
+  return endpoints.some(isLoopback) ? "the address of rstore" : endpoints.join(",");
 }

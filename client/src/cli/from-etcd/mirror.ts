@@ -6,6 +6,7 @@ import { PutWindow } from "../copy/put-window.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom } from "../exit-codes.ts";
 import type { EtcdKey, EtcdRange, StoredKey } from "./etcd-range.ts";
+import { KeyList } from "./key-list.ts";
 import type { LeaseCopies } from "./lease-copies.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
 import { OwnRevisions } from "./own-revisions.ts";
@@ -16,28 +17,22 @@ import { scanNewest } from "./scan-newest.ts";
 const keyMaxBytes = 1_024;
 /** The default of `--request-max-bytes`. */
 const putUsualMaxBytes = 1_536 * 1_024;
-const namedMax = 10;
 
 /** A write to rstore. */
 export type Change = EtcdKey & { readonly isDeleted: boolean };
 
-/** Counts keys and keeps the first ones for a message. */
-export class KeyList {
-  readonly named: Uint8Array[] = [];
-  count = 0;
-
-  add(prefix: Uint8Array, key: Uint8Array): void {
-    this.count++;
-    if (this.named.length < namedMax) this.named.push(Buffer.concat([prefix, key]));
-  }
-}
-
-/** The state of a key in rstore when a copy read it. */
-interface Found {
+/** A write of a copy, with the state of its key in rstore when the copy read it. */
+interface Replacement extends Change {
   /** 0n: the key did not exist. */
-  readonly modRevision: bigint;
-  readonly hasLease: boolean;
+  readonly foundRevision: bigint;
+  readonly hadLease: boolean;
+  /** The key had the value and the lease of the write. */
+  readonly wasSame: boolean;
 }
+
+type KeySides = Sides<StoredKey, KeyValue>;
+/** Whether a key has a lease that etcd does not have. */
+type HasEnded = (one: { readonly lease?: bigint } | undefined) => Promise<boolean>;
 
 export interface Counts {
   /** Keys in etcd. */
@@ -99,7 +94,7 @@ export class Mirror {
     this.#reached = revision;
   }
 
-  /** Finds keys that prevent an import. Reads no values. */
+  /** Finds keys that prevent an import, and records which keys a copy may replace. Reads no values. */
   async check(revision: bigint): Promise<Check> {
     const { range, destination } = this.#options;
     const [tooLong, extra] = [new KeyList(), new KeyList()];
@@ -126,42 +121,21 @@ export class Mirror {
     return found;
   }
 
-  /**
-   * Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. Keys that other programs
-   * have changed since the check stay as they are. So does a key whose lease this import has not copied and etcd does
-   * not have: it belongs to another program, such as a lock, or ends soon as the copy of an expired key.
-   */
+  /** Writes keys that differ from etcd at a revision, and deletes keys that etcd does not have. */
   async copy(revision: bigint, shown: (keys: number, total: number) => void): Promise<Counts> {
-    const { deleteExtra, leases } = this.#options;
     const counts: Counts = { keys: 0, written: 0, deleted: 0 };
     const beganMs = performance.now();
-    const window = new PutWindow<Change & { readonly isThere: boolean; readonly found: Found }>(
-      async (change) => {
-        if (change.isThere) {
-          // The lease needs renewals, too. If it has expired since the scan began, it took the key with it.
-          await leases.ensure(change.lease);
-          if (!leases.wasMissingSince(change.lease, beganMs)) return;
-        }
-        if (!(await this.#replace(change.found, change))) return;
-        if (change.isDeleted) counts.deleted++;
-        else counts.written++;
-      },
-    );
+    const window = new PutWindow<Replacement>(async (replacement) => {
+      if (replacement.wasSame && (await this.#keepLease(replacement.lease, beganMs))) return;
+      if (await this.#replace(replacement)) counts[replacement.isDeleted ? "deleted" : "written"]++;
+    });
     const hasEnded = this.#endedLeases();
     let total = 0;
     try {
       for await (const sides of this.#sides(revision, { counted: (keys) => (total = keys) })) {
-        const { key, left, right } = sides;
-        if (left !== undefined) counts.keys++;
+        if (sides.left !== undefined) counts.keys++;
         shown(counts.keys, total);
-        const isThere = isSame(sides);
-        if (isThere && left?.lease === 0n) continue;
-        if (!isThere && this.#isChangedByOthers(sides)) continue;
-        const mayStay = left === undefined && !deleteExtra && !leases.hasCopied(right?.lease ?? 0n);
-        if (mayStay && (await hasEnded(right))) continue;
-        const change = left ?? { key, value: noBytes, lease: 0n };
-        const found = { modRevision: right?.modRevision ?? 0n, hasLease: right?.lease !== undefined };
-        await window.add(counts.keys, { ...change, isDeleted: left === undefined, isThere, found });
+        if (!(await this.#stays(sides, hasEnded))) await window.add(counts.keys, replacementOf(sides));
       }
     } finally {
       await window.settled();
@@ -208,8 +182,8 @@ export class Mirror {
     return changed;
   }
 
-  /** A function that returns whether a key has a lease that etcd does not have. It asks once for each lease. */
-  #endedLeases(): (one: { readonly lease?: bigint } | undefined) => Promise<boolean> {
+  /** The returned function asks etcd once for each lease. */
+  #endedLeases(): HasEnded {
     const ended = new Map<bigint, boolean>();
     return async ({ lease = 0n } = {}) => {
       if (lease === 0n) return false;
@@ -221,23 +195,43 @@ export class Mirror {
   #sides(
     revision: bigint,
     options: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
-  ): AsyncGenerator<Sides<StoredKey, KeyValue>, void, undefined> {
+  ): AsyncGenerator<KeySides, void, undefined> {
     const { keysOnly = false } = options;
     return mergeSides(this.#options.range.keys(revision, options), scanNewest(this.#rstore, keysOnly));
   }
 
+  /** Whether a copy leaves the key in rstore as it is. */
+  async #stays(sides: KeySides, hasEnded: HasEnded): Promise<boolean> {
+    const { deleteExtra, leases } = this.#options;
+    const { left, right } = sides;
+    // An equal key with a lease needs renewals.
+    if (isSame(sides)) return left?.lease === 0n;
+    if (this.#isChangedByOthers(sides)) return true;
+    if (left !== undefined || deleteExtra || leases.hasCopied(right?.lease ?? 0n)) return false;
+    // If only rstore has the lease, the key belongs to another program or expires soon.
+    return hasEnded(right);
+  }
+
+  /** Starts the renewals of a lease. Resolves to false if it has expired in rstore since `sinceMs`, with its keys. */
+  async #keepLease(id: bigint, sinceMs: number): Promise<boolean> {
+    const { leases } = this.#options;
+    await leases.ensure(id);
+    return !leases.wasMissingSince(id, sinceMs);
+  }
+
   /** Whether another program has written or deleted the key in rstore. A missing key with a lease may have expired. */
-  #isChangedByOthers({ left, right }: Sides<StoredKey, KeyValue>): boolean {
+  #isChangedByOthers({ left, right }: KeySides): boolean {
     if (right !== undefined) return !this.#own.has(right.modRevision);
     return left?.lease === 0n && left.modRevision <= this.#reached;
   }
 
   /** Resolves to false, and writes nothing, if another program has changed the key since the copy read it. */
-  async #replace({ modRevision, hasLease }: Found, change: Change): Promise<boolean> {
+  async #replace(replacement: Replacement): Promise<boolean> {
+    const { foundRevision, hadLease } = replacement;
     // The key may have ended with its lease.
-    for (const expectedModRevision of hasLease ? [modRevision, 0n] : [modRevision]) {
+    for (const expectedModRevision of hadLease ? [foundRevision, 0n] : [foundRevision]) {
       try {
-        await this.#write(change, { expectedModRevision });
+        await this.#write(replacement, { expectedModRevision });
         return true;
       } catch (error) {
         if (!(error instanceof RstoreError && error.reason === "compare-failed")) throw error;
@@ -272,6 +266,18 @@ export class Mirror {
 }
 
 const noBytes = new Uint8Array(0);
+
+/** Omits the value in rstore, which the window does not count in its limit of bytes. */
+function replacementOf(sides: KeySides): Replacement {
+  const { key, left, right } = sides;
+  return {
+    ...(left ?? { key, value: noBytes, lease: 0n }),
+    isDeleted: left === undefined,
+    foundRevision: right?.modRevision ?? 0n,
+    hadLease: right?.lease !== undefined,
+    wasSame: isSame(sides),
+  };
+}
 
 function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
   if (left === undefined || right === undefined) return false;

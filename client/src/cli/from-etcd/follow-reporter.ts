@@ -1,0 +1,22 @@
+import { numberText } from "../copy/progress-bar.ts";
+import { plural } from "../plural.ts";
+import type { Follower } from "./follow.ts";
+
+const reportEveryMs = 10_000;
+
+/** Returns a function that prints how far a follower is behind. It prints only news, at most once in an interval. */
+export function followReporter(follower: Follower, print: (text: string) => void): () => void {
+  let reported = { atMs: 0, revision: 0n };
+  return () => {
+    const nowMs = performance.now();
+    const { newest, behind, changes, problem } = follower;
+    const hasNews = problem !== undefined || newest > reported.revision || behind > 0n;
+    if (!hasNews || nowMs - reported.atMs <= reportEveryMs) return;
+    reported = { atMs: nowMs, revision: newest };
+    print(
+      problem === undefined
+        ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
+        : `etcd does not answer: ${problem}. Trying again`,
+    );
+  };
+}
