@@ -30,6 +30,22 @@ it("accepts base64 and both spellings of field names, and omits default values",
   });
 });
 
+it.each([
+  ["kv/put", { key: "cGxhaW4=", value: "hello world" }, "value"],
+  ["kv/put", { key: "cGxhaW4=", value: "env=prod" }, "value"],
+  ["kv/txn", { success: [{ requestPut: { key: "cGxhaW4=", value: "a\tb" } }] }, "value"],
+  ["kv/deleterange", { key: "cGxhaW4=", range_end: "the end" }, "range_end"],
+])("refuses text that is not base64, and names the field (%s %j)", async (path, body, field) => {
+  const message = expect.stringContaining(`"${field}" is not base64`);
+  expect(await post(path, body)).toMatchObject({ status: 400, message });
+  expect(await post("kv/range", { key: "cGxhaW4=" })).not.toHaveProperty("kvs");
+});
+
+it("accepts the line breaks that the program base64 prints", async () => {
+  await post("kv/put", { key: "bGluZXM=\n", value: "YWJj\r\nZA==\r\n" });
+  expect(await post("kv/range", { key: "bGluZXM=" })).toHaveProperty("kvs.0.value", "YWJjZA==");
+});
+
 it("takes ids of leases as numbers, which JavaScript would round", async () => {
   const ID = "2528644698395670085";
   expect(await post("lease/grant", { ID, TTL: 60 })).toMatchObject({ status: 200, ID });

@@ -14,6 +14,7 @@ import { jsonAnswer, type PlainAnswer, sendAnswer } from "../rpc/plain-answer.ts
 import { answerPlain, type CountedAnswer, type PlainRequest, readBody } from "../rpc/plain-exchange.ts";
 import { streamPlain } from "../rpc/plain-stream.ts";
 import type { LongContext } from "./call-table.ts";
+import { checkBase64 } from "./check-base64.ts";
 import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
 import type { EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
@@ -186,7 +187,10 @@ async function readMessage<Desc extends DescMessage>(
   const json = body.length === 0 ? { text: "{}", value: {} } : readJson(body);
   if ("problem" in json) throw new ConnectError(`the body ${json.problem}`, Code.InvalidArgument);
   try {
-    return fromJson(desc, exactValue(json) as JsonValue, { ignoreUnknownFields: true });
+    const value = exactValue(json) as JsonValue;
+    const message = fromJson(desc, value, { ignoreUnknownFields: true });
+    checkBase64(desc, value);
+    return message;
   } catch (thrown) {
     throw new ConnectError(thrown instanceof Error ? thrown.message : String(thrown), Code.InvalidArgument);
   }
