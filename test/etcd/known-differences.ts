@@ -178,6 +178,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "A user has a password exactly if one was set.",
   },
   {
+    call: "UserAdd, UserChangePassword: an empty `password`",
+    etcd: "the user logs in with the empty password. UserChangePassword takes a `hashedPassword` instead",
+    rstore: "the user has no password, and can't log in with one",
+    reason: "An empty password protects nothing, and rstore hashes passwords in another way.",
+  },
+  {
     call: "Txn: a range at a negative revision",
     etcd: "`required revision has been compacted`",
     rstore: "reads the newest revision",

@@ -18,6 +18,9 @@ const rights: Record<Right, PermissionType> = {
   readwrite: PermissionType.READWRITE,
 };
 
+/** The role `root` permits everything, whatever was granted to it. */
+const allKeys: StoredPermission = { right: "readwrite", start: new Uint8Array(0), end: new Uint8Array(0) };
+
 /** The calls of etcd's Auth service. */
 export function authCalls(parts: EtcdParts): readonly HotCall[] {
   const { logins } = parts;
@@ -129,7 +132,7 @@ class AuthCalls {
         this.#read(call, (access) => {
           const role = access.role(name);
           if (role === undefined) throw etcdError("roleNotFound");
-          const perm = role.permissions.map(permissionToWire);
+          const perm = (name === "root" ? [allKeys] : role.permissions).map(permissionToWire);
           return { $typeName: "etcdserverpb.AuthRoleGetResponse", header: this.#header(), perm };
         }),
       ),
