@@ -3,6 +3,8 @@ import { promisify } from "node:util";
 import { scratchDirectory } from "../../cluster/reaper.ts";
 
 const run = promisify(execFile);
+/** etcdctl's default of 2 s includes the login, which takes longer on a busy machine. */
+const timeouts = { ETCDCTL_DIAL_TIMEOUT: "30s", ETCDCTL_COMMAND_TIMEOUT: "30s" };
 
 /**
  * Runs the commands of a transcript, which are its lines after "$ ", in one shell. Resolves to the transcript with
@@ -13,7 +15,7 @@ export async function runTranscript(transcript: string, endpoint: string): Promi
   const script = commands.map((line) => `printf '%s\\n' ${quoted(line)}\n${line.slice(2)}`).join("\n");
   const { stdout } = await run("sh", ["-c", `exec 2>&1\n${script}`], {
     cwd: scratchDirectory("etcdctl"),
-    env: { PATH: process.env.PATH, ETCDCTL_ENDPOINTS: endpoint },
+    env: { PATH: process.env.PATH, ETCDCTL_ENDPOINTS: endpoint, ...timeouts },
   });
   return stdout
     .replace(/^\{"level".*\n/gm, "")
