@@ -286,7 +286,7 @@ export const folders: readonly Folder[] = [
 
   // The part of the operator that the command line uses. It excludes Kubernetes.
   { name: "operator/src/local.ts", imports: ["operator/src/platform/process"], types: ["operator/src/plan"] },
-  { name: "operator/src/kube", imports: [] },
+  { name: "operator/src/kube", imports: ["proto/src/words/shortened.ts"] },
   { name: "operator/src/certificates", imports: ["proto/src/certificates", "proto/src/words"] },
   { name: "operator/src/api", imports: [] },
   {
@@ -295,7 +295,11 @@ export const folders: readonly Folder[] = [
     pure: true,
   },
   { name: "operator/testing", imports: ["operator/src", "proto"] },
-  { name: "operator/src/status", imports: ["operator/src/api", "operator/src/plan"], pure: true },
+  {
+    name: "operator/src/status",
+    imports: ["operator/src/api", "operator/src/plan", "proto/src/words/shortened.ts"],
+    pure: true,
+  },
   {
     name: "operator/src/member",
     imports: ["operator/src/api", ...contract, "proto/src/http2"],
@@ -314,6 +318,7 @@ export const folders: readonly Folder[] = [
       "operator/src/kube",
       "operator/src/member",
       "operator/src/platform",
+      "proto/src/words/shortened.ts",
     ],
     types: ["operator/src/plan"],
   },
@@ -359,6 +364,7 @@ export const folders: readonly Folder[] = [
       "operator/src/status",
       "operator/src/version.ts",
       "proto/src/program",
+      "proto/src/words/shortened.ts",
     ],
     types: ["operator/src/settings.ts"],
   },

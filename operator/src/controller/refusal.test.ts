@@ -20,3 +20,8 @@ it("a plan without a refusal has no finding, and a message fits into an Event", 
   expect(refusalFrom(undefined)).toBeUndefined();
   expect(refusalFrom(new KubeError("invalid", "x".repeat(5_000)))?.message.length).toBeLessThan(1_024);
 });
+
+it.each(["", "x"])("a long message is cut between characters (prefix %j)", (prefix) => {
+  const finding = refusalFrom(new KubeError("invalid", prefix + "😀".repeat(1_000)));
+  expect(finding?.message).toMatch(/😀…$/u);
+});

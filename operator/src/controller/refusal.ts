@@ -1,3 +1,4 @@
+import { shortened } from "@rstore/proto/words/shortened";
 import { isKubeError, KubeError } from "../kube/kube-error.ts";
 import { ReplicaCallError } from "../member/replica-error.ts";
 import type { Finding } from "../plan/outcome.ts";
@@ -10,13 +11,13 @@ export function isExpected(error: unknown): error is Error {
   );
 }
 
-/** An Event's note has at most 1,024 characters. */
+/** An Event's note has at most 1,024 bytes. */
 const maxCharacters = 900;
 
 /** A refusal that a retry does not help; undefined: it may. */
 export function refusalFrom(failure: Error | undefined): Finding | undefined {
   if (!isKubeError(failure, "invalid") && !isKubeError(failure, "forbidden")) return undefined;
-  const message = `the API server refused a request: ${failure?.message}`.slice(0, maxCharacters);
+  const message = shortened(`the API server refused a request: ${failure?.message}`, maxCharacters);
   return { level: "trouble", reason: "Refused", message };
 }
 
@@ -30,6 +31,6 @@ export function lastingFailureFrom(
 ): Finding | undefined {
   if (!(failure instanceof KubeError) || failure.status !== 500 || failure.message !== before)
     return undefined;
-  const message = `the API server failed repeatedly: ${failure.message}`.slice(0, maxCharacters);
+  const message = shortened(`the API server failed repeatedly: ${failure.message}`, maxCharacters);
   return { level: "trouble", reason: "Refused", message };
 }

@@ -77,8 +77,12 @@ it("an error is reported and has no other effect", async () => {
   expect(said).toEqual(["RestartReplica: no such luck"]);
 });
 
-it("a note is cut at the limit of the API", async () => {
+it.each([
+  ["x", 1_021],
+  ["é", 510],
+  ["😀", 255],
+])("a long note of %s is cut at the API's limit of 1,024 bytes", async (character, count) => {
   const { events, sent } = setup();
-  await events.record(store(), event("x".repeat(5_000)));
-  expect(sent()[0]?.note).toHaveLength(1_024);
+  await events.record(store(), event(character.repeat(1_025)));
+  expect(sent()[0]?.note).toBe(`${character.repeat(count)}…`);
 });

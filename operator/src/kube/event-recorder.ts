@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { type EventsV1Event, type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
+import { shortened } from "@rstore/proto/words/shortened";
 import type { KubeClient } from "./kube-client.ts";
 import { isKubeError } from "./kube-error.ts";
 import type { QueueClock } from "./work-queue.ts";
@@ -21,7 +22,7 @@ export interface EventText {
   readonly reason: string;
   /** CamelCase: what was done or tried. */
   readonly action: string;
-  /** For people; cut at 1,024 characters, which is the API's limit. */
+  /** For people; cut at 1,024 bytes, which is the API's limit. */
   readonly note: string;
 }
 
@@ -39,7 +40,7 @@ interface Allowance {
   atMs: number;
 }
 
-const noteMaxChars = 1024;
+const noteMaxBytes = 1024;
 /** A repeated event within this time raises the count of the first one. */
 const seriesMs = 10 * 60_000;
 /** How often the count is sent. In between it is kept in memory. */
@@ -66,7 +67,7 @@ export class EventRecorder {
 
   async record(object: KubernetesObject, event: EventText): Promise<void> {
     const { clock, failed } = this.#options;
-    const note = event.note.slice(0, noteMaxChars);
+    const note = fittingNote(event.note);
     const key = [object.metadata?.uid, event.type, event.reason, event.action, note].join("\n");
     const nowMs = clock.nowMs();
     const before = this.#sent.get(key);
@@ -125,4 +126,11 @@ function keep<T>(map: Map<string, T>, key: string, value: T): void {
   map.delete(key);
   map.set(key, value);
   if (map.size > rememberedMax) map.delete(map.keys().next().value!);
+}
+
+/** The API server counts bytes of UTF-8, and refuses an Event with a longer note. */
+function fittingNote(note: string): string {
+  if (Buffer.byteLength(note) <= noteMaxBytes) return note;
+  const room = new Uint8Array(noteMaxBytes - Buffer.byteLength("…"));
+  return shortened(note, new TextEncoder().encodeInto(note, room).read);
 }

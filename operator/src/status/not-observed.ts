@@ -1,3 +1,4 @@
+import { shortened } from "@rstore/proto/words/shortened";
 import type { Condition, ConditionType, ReplicatedStoreStatus } from "../api/v1alpha1/types.ts";
 import { transitionTime } from "./conditions.ts";
 
@@ -32,7 +33,7 @@ export function notObservedStatus(
       type,
       status: "Unknown",
       reason: "NotObserved",
-      message: `${beginning}${why}`.slice(0, messageMaxCharacters),
+      message: shortened(`${beginning}${why}`, messageMaxCharacters),
       observedGeneration: generation,
       lastTransitionTime: transitionTime(before, "Unknown", nowMs),
     };

@@ -1,3 +1,4 @@
+import { shortened } from "@rstore/proto/words/shortened";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import { KubeError } from "../../kube/kube-error.ts";
 import type { EventsV1Event, KubernetesObject } from "../../kube/objects.ts";
@@ -134,7 +135,7 @@ function newestWords(
 function newestOf(events: readonly EventsV1Event[], sinceMs: number): string | undefined {
   const [newest] = events.filter((event) => timeOf(event) > sinceMs).sort((a, b) => timeOf(b) - timeOf(a));
   const words = newest?.note?.replace(/^create .* in StatefulSet \S+ failed error: /, "");
-  return words?.replace(/\s+/g, " ").slice(0, wordsMaxCharacters);
+  return words && shortened(words.replace(/\s+/g, " "), wordsMaxCharacters);
 }
 
 /** In milliseconds since the epoch. Kubernetes' own controllers still use the fields from before version 1.19. */

@@ -1,3 +1,4 @@
+import { shortened } from "@rstore/proto/words/shortened";
 import type { V1Container, V1ContainerState, V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import type { WaitingReason } from "../../plan/observation.ts";
 import { restoreContainerName } from "./backup/restore-container.ts";
@@ -98,7 +99,7 @@ function lastWords(log: string | undefined): string | undefined {
 function cut(text: string | undefined): string | undefined {
   const line = text?.replace(/\s+/g, " ").trim();
   if (line === undefined || line === "") return undefined;
-  return line.length <= wordsMaxCharacters ? line : `${line.slice(0, wordsMaxCharacters)}…`;
+  return shortened(line, wordsMaxCharacters);
 }
 
 function containerOf({ spec }: V1Pod): V1Container | undefined {
