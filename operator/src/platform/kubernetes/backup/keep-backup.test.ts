@@ -209,6 +209,16 @@ it("says after 15 minutes why a running pod fails to write the nightly backup", 
   expect((await keep(spec, 87_301, memory)).findings).toEqual([]);
 });
 
+it("says after a minute why a running pod fails to write the first backup", async () => {
+  await runPod();
+  await answer({ problem: "the token is not valid" });
+  const { memory } = await keep({ backup }, 0);
+  expect((await keep({ backup }, 59, memory)).findings).toEqual([]);
+  expect((await keep({ backup }, 60, memory)).findings).toMatchObject([
+    { reason: "BackupLate", message: "there is no backup yet: the token is not valid" },
+  ]);
+});
+
 it("says at once why the pod of a new backup does not start", async () => {
   await runPod({ podIP: undefined, containerStatuses: [{ name: "backup", state: { waiting: {} } }] });
   await client.create({

@@ -27,7 +27,10 @@ const CHECK_EVERY_MS = 300_000;
 /** `BackupLate` is reported after this time and two intervals without a backup, or when backups fail for this time. */
 const PATIENCE_MS = 900_000;
 
-/** `BackupLate` is also reported when the pod can't run for this time. A move to another node may take as long. */
+/**
+ * `BackupLate` is also reported when the pod can't run for this time, or fails to write the first backup. A move to another node
+ * may take as long.
+ */
 const FAILURE_PATIENCE_MS = 60_000;
 
 /** What is known of the backups of a store between reconciles. Losing it does no harm. */
@@ -224,7 +227,8 @@ function findLate(
   const isDown = failingSinceMs !== undefined && nowMs - failingSinceMs >= FAILURE_PATIENCE_MS;
   const ageMs = nowMs - (newest === undefined ? sinceMs : Date.parse(newest));
   const isLate = ageMs >= PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
-  const isStuck = problemSinceMs !== undefined && Math.min(nowMs - problemSinceMs, ageMs) >= PATIENCE_MS;
+  const patienceMs = newest === undefined ? FAILURE_PATIENCE_MS : PATIENCE_MS;
+  const isStuck = problemSinceMs !== undefined && Math.min(nowMs - problemSinceMs, ageMs) >= patienceMs;
   if (!isRefused && !isDown && !isLate && !isStuck) return [];
   const last = newest === undefined ? "there is no backup yet" : `the last good backup is of ${newest}`;
   return [trouble("BackupLate", report?.problem === undefined ? last : `${last}: ${report.problem}`)];
