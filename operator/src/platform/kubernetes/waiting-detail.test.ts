@@ -82,6 +82,11 @@ describe("the message for a process that does not run", () => {
     ["nothing", undefined, ""],
     ["lines of JSON", '{"msg":"starts"}\n{"msg":"ends","message":"no room"}\n', ": no room"],
     ["text", "rstore-replica: --name is wrong\n", ": rstore-replica: --name is wrong"],
+    [
+      "a message with a list of clusters",
+      "reading\nrstore: choose one with --cluster\n  9a95, last at noon\n  8a9e, last at night\n",
+      ": rstore: choose one with --cluster; 9a95, last at noon; 8a9e, last at night. On Kubernetes, set spec.restoreFrom.cluster",
+    ],
   ])("has the exit code and the last words, for a log of %s", (_what, log, said) => {
     const terminated = { exitCode: 64, ...(log === undefined ? {} : { message: log }) };
     expect(detailOf({ state: backOff, lastState: { terminated } })).toBe(`it ended with exit code 64${said}`);

@@ -73,19 +73,23 @@ function crashWords(pod: V1Pod): string | undefined {
   if (isOutOfMemory(ended)) return memoryWords(pod);
   const { exitCode, message } = ended.terminated;
   const said = lastWords(message);
-  return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}${keyAdvice(said, name)}`}`;
+  return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}${optionAdvice(said, name)}`}`;
 }
 
 /** `rstore` asks for an option, which a user can't give to the containers that write and restore backups. */
-function keyAdvice(said: string, container: string | undefined): string {
+function optionAdvice(said: string, container: string | undefined): string {
+  if (said.includes("choose one with --cluster")) return ". On Kubernetes, set spec.restoreFrom.cluster";
   if (!said.includes("with --encryption-key-file")) return "";
   const field = container === backupName ? "spec.backup" : "spec.restoreFrom";
   return `. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that ${field}.secretName names`;
 }
 
-/** The last line of the log, as text or from JSON. Kubernetes keeps the end of the log of a failed container. */
+/**
+ * The last message of the log, as text or from JSON. Indented lines continue the line before them. Kubernetes keeps the end of the
+ * log of a failed container.
+ */
 function lastWords(log: string | undefined): string | undefined {
-  const line = log?.trimEnd().split("\n").at(-1)?.trim();
+  const line = log?.trim().replace(/\n +/g, "; ").split("\n").at(-1);
   if (line === undefined || line === "") return undefined;
   try {
     const { message, msg } = JSON.parse(line) as { readonly message?: unknown; readonly msg?: unknown };
