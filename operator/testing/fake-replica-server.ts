@@ -25,10 +25,11 @@ export interface FakeReplica {
 
 /** A leader's refusal of a member id that was removed at this index. */
 export function memberRemoved(index: bigint): Error {
-  const value = { reason: Reason.MEMBER_REMOVED, index };
-  return new ConnectError("it was removed", Code.FailedPrecondition, undefined, [
-    { desc: ErrorDetailSchema, value },
-  ]);
+  return refusal("it was removed", { reason: Reason.MEMBER_REMOVED, index });
+}
+
+export function refusal(message: string, value: MessageInitShape<typeof ErrorDetailSchema>): Error {
+  return new ConnectError(message, Code.FailedPrecondition, undefined, [{ desc: ErrorDetailSchema, value }]);
 }
 
 /** Serves the operator's calls like a replica, with one port for clients and peers. */

@@ -1,6 +1,7 @@
+import { Reason } from "@rstore/proto/rstore/v1/kv";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
-import { FakeReplicaServer, memberRemoved } from "../../testing/fake-replica-server.ts";
+import { FakeReplicaServer, memberRemoved, refusal } from "../../testing/fake-replica-server.ts";
 import { KubeError } from "../kube/kube-error.ts";
 import type { V1ConfigMap, V1Pod } from "../kube/objects.ts";
 import type { PlanInput } from "../plan/observation.ts";
@@ -26,6 +27,8 @@ let server: FakeReplicaServer;
 let changes: (string | undefined)[];
 let granted: object[];
 let failure: Error | undefined;
+/** The kind of change that fails for the account web/site; undefined: all changes fail. */
+let failing: string | undefined;
 beforeEach(async () => {
   client = new FakeKubeClient();
   memory = new StoreMemories(() => {}).of(store);
@@ -33,9 +36,11 @@ beforeEach(async () => {
   changes = [];
   granted = [];
   failure = undefined;
+  failing = undefined;
   server = await FakeReplicaServer.start({
     changeAccess: ({ change }) => {
-      if (failure !== undefined) throw failure;
+      const isMeant = change.case === failing && JSON.stringify(change.value).includes("web:site");
+      if (failure !== undefined && (failing === undefined || isMeant)) throw failure;
       changes.push(change.case);
       if (change.case === "grantRole") granted.push(change.value);
     },
@@ -105,6 +110,25 @@ it("reports what fails for half a minute, and goes on with the rest", async () =
   expect(changes.at(-1)).toBe("enable");
   client.before = () => {};
   expect(await grant(31)).toEqual([]);
+});
+
+it.each([
+  ["grantRole", Reason.ACCESS_REFUSED, "the role system:serviceaccount:web:site"],
+  ["grantKeys", Reason.INVALID_ARGUMENT, "one of its entries in keys"],
+])("switches access control on although %s is refused", async (kind, reason, what) => {
+  failing = kind;
+  failure = refusal("wrong", { reason });
+  await grant(0);
+  expect(changes.at(-1)).toBe("enable");
+  const [finding] = await grant(30);
+  expect(finding?.message).toContain(`system:serviceaccount:web:site can't get ${what}: `);
+});
+
+it("leaves access control off while a grant fails with a temporary error", async () => {
+  failing = "grantRole";
+  failure = new Error("no leader");
+  await grant(0);
+  expect(changes).not.toContain("enable");
 });
 
 it("changes nothing when another operator may lead", async () => {

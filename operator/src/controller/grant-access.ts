@@ -1,7 +1,8 @@
 import type { V1Pod } from "../kube/objects.ts";
 import type { Logger } from "../log.ts";
-import { accessChanges } from "../member/access-changes.ts";
+import { type AccessChange, accessChanges } from "../member/access-changes.ts";
 import { type ReplicaAddress, ReplicaClient } from "../member/replica-client.ts";
+import { ReplicaCallError } from "../member/replica-error.ts";
 import type { PlanInput } from "../plan/observation.ts";
 import type { Finding } from "../plan/outcome.ts";
 import { backupAccount } from "../platform/kubernetes/backup/build-backup.ts";
@@ -67,10 +68,11 @@ function leaderAddress({ input, addresses }: AccessParts["observation"]): Replic
   return slot && addresses.get(slot.index);
 }
 
+/** Returns the grants that the store refuses. They don't stop the other changes, or one wrong name would leave the store open. */
 async function changeRights(
   { client, store, log, assertMayAct }: AccessParts,
   leader: ReplicaAddress,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { backup, access } = store.spec;
   const { enabled, serviceAccounts = [] } = access!;
   const writer = { namespace: store.namespace, name: backupAccount(store), roles: ["root"] };
@@ -82,11 +84,31 @@ async function changeRights(
   const [issuer, present] = await Promise.all([client.tokenIssuer(), replica.access()]);
   const audience = audienceOf(store);
   const changes = accessChanges({ spec, issuer: { ...issuer, audience } }, present);
+  const refused: string[] = [];
   for (const change of changes) {
     assertMayAct();
-    await replica.changeAccess(change);
+    try {
+      await replica.changeAccess(change);
+    } catch (error) {
+      const grant = failedGrant(change);
+      if (grant === undefined || !isLastingRefusal(error)) throw error;
+      refused.push(`${grant}: ${error.message}`);
+    }
   }
-  if (changes.length > 0) log.record("access.changed", { store: nameOf(store), changes: changes.length });
+  const made = changes.length - refused.length;
+  if (made > 0) log.record("access.changed", { store: nameOf(store), changes: made });
+  return refused;
+}
+
+/** Says who does not get which right; undefined: the change is no grant. */
+function failedGrant({ case: kind, value }: AccessChange): string | undefined {
+  if (kind === "grantRole") return `${value.user} can't get the role ${value.role}`;
+  return kind === "grantKeys" ? `${value.role} can't get one of its entries in keys` : undefined;
+}
+
+function isLastingRefusal(error: unknown): error is ReplicaCallError {
+  const reason = error instanceof ReplicaCallError ? error.reason : undefined;
+  return reason === "access-refused" || reason === "invalid-argument";
 }
 
 /** Publishes the authority in the clients' namespaces. The store's own namespace has it already. */
@@ -101,15 +123,15 @@ async function publishToClients(
   if (authority === undefined) return [];
   const problems: string[] = [];
   for (const namespace of namespaces) {
-    problems.push(...(await problemsOf(() => publishAuthority(parts, namespace, authority))));
+    problems.push(...(await problemsOf(() => publishAuthority(parts, namespace, authority).then(() => []))));
   }
   return problems;
 }
 
-async function problemsOf(act: () => Promise<void>): Promise<readonly string[]> {
+/** The problems that `act` returns, or its expected error. */
+async function problemsOf(act: () => Promise<readonly string[]>): Promise<readonly string[]> {
   try {
-    await act();
-    return [];
+    return await act();
   } catch (error) {
     if (!isExpected(error)) throw error;
     return [error.message];

@@ -207,7 +207,7 @@ const degraded = {
   },
   AccessNotGranted: {
     meaning:
-      "A part of `spec.access` could not be put in force, such as a role that does not exist, or a namespace in which the operator may not write ConfigMaps.",
+      "A part of `spec.access` could not be put in force, such as a role that does not exist, or a namespace in which the operator may not write ConfigMaps. A role or range that the store refuses does not keep access control off.",
     action: "Correct what the message names. The operator tries again by itself.",
   },
   ImageWithoutTls: {
