@@ -1,20 +1,13 @@
-import { type DescMessage, type JsonObject, type JsonValue, ScalarType } from "@bufbuild/protobuf";
+import type { DescMessage, JsonObject, JsonValue } from "@bufbuild/protobuf";
+import { fieldWithoutBase64 } from "../rpc/not-base64.ts";
 
-/** A space, a tab, or text after the padding. */
-const notBase64 = /[ \t]|=[\r\n]*[^=\r\n]/;
-
-/**
- * Throws if a field of bytes has text that `fromJson` accepts and etcd refuses. `fromJson` skips spaces and inner
- * padding, so it would turn a value that was never encoded into other bytes. `json` must have passed `fromJson`.
- */
+/** Throws if a field of bytes has text that `fromJson` accepts and etcd refuses. `json` must have passed `fromJson`. */
 export function checkBase64(desc: DescMessage, json: JsonValue): void {
-  for (const field of desc.fields) {
-    const given = (json as JsonObject)[field.name] ?? (json as JsonObject)[field.jsonName] ?? [];
-    for (const value of [given].flat()) {
-      if (field.message !== undefined) checkBase64(field.message, value);
-      else if (field.scalar === ScalarType.BYTES && notBase64.test(String(value))) {
-        throw new Error(`"${field.name}" is not base64: encode keys and values as base64`);
-      }
-    }
+  const object = json as JsonObject;
+  const wrong = fieldWithoutBase64(desc, object);
+  if (wrong !== undefined) throw new Error(`"${wrong.name}" is not base64: encode keys and values as base64`);
+  for (const { message, name, jsonName } of desc.fields) {
+    if (message === undefined) continue;
+    for (const nested of [object[name] ?? object[jsonName] ?? []].flat()) checkBase64(message, nested);
   }
 }

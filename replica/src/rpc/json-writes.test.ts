@@ -91,11 +91,21 @@ it.each([
   ["Put", { key, expectedModRevision: "0", comment: "x" }],
   ["Put", { key, expected_mod_revision: "0", comment: "x" }],
   ["Put", { key, expectedModRevision: null }],
+  ["Put", { key, value: "YWJj\r\nYQ==\n" }],
   ["Put", toJson(PutRequestSchema, create(PutRequestSchema, { key: Buffer.from("a"), lease: 0n }))],
   ["Put", `\ufeff{"key":"${key}"}`],
   ["Batch", { operations: [{ get: { key, comment: "x" } }, { put: { key } }] }],
 ])("other writes are accepted: %s %j", async (method, request) => {
   expect(await write(method, request)).toBe("tried");
+});
+
+it.each([
+  ["Put", { key, value: "hello world" }],
+  ["Delete", { key: "env=prod" }],
+  ["Txn", { success: [{ put: { key, value: "hello world" } }] }],
+  ["Batch", { operations: [{ put: { key, value: "hello world" } }] }],
+])("text that was not encoded as base64 is refused: %s %j", async (method, request) => {
+  expect(await write(method, request)).toMatch(/not base64 in (key|value)/);
 });
 
 it("numbers that JSON would round, and invalid JSON, are refused", async () => {

@@ -8,6 +8,7 @@ import {
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import { readJson, repeatedField } from "./json-text.ts";
+import { fieldWithoutBase64 } from "./not-base64.ts";
 import { invalidField } from "./validate-request.ts";
 
 /** The methods that write keys, and can depend on their revisions, or that name leases. */
@@ -19,7 +20,7 @@ const writes: Readonly<Record<string, (request: JsonObject) => string | undefine
   ...Object.fromEntries(
     LeaseService.methods.map(({ name, input }) => [
       `${LeaseService.typeName}/${name}`,
-      (request: JsonObject) => problemOfNumbers(input, request),
+      (request: JsonObject) => problemOfScalars(input, request),
     ]),
   ),
 };
@@ -69,8 +70,8 @@ function problemOfTxn(schema: DescMessage, part: JsonObject): string | undefined
   if (unknown !== undefined) {
     return `has the unknown field ${JSON.stringify(unknown)} in a transaction, which may be a misspelled condition: correct or remove it`;
   }
-  const rounded = problemOfNumbers(schema, part);
-  if (rounded !== undefined) return rounded;
+  const changed = problemOfScalars(schema, part);
+  if (changed !== undefined) return changed;
   for (const field of schema.fields) {
     if (field.message === undefined) continue;
     const value = part[field.jsonName] ?? part[field.name];
@@ -84,8 +85,8 @@ function problemOfTxn(schema: DescMessage, part: JsonObject): string | undefined
 
 /** `beside` is an unknown field of the message that contains the write. */
 function problemOf(schema: DescMessage, write: JsonObject, beside?: string): string | undefined {
-  const rounded = problemOfNumbers(schema, write);
-  if (rounded !== undefined) return rounded;
+  const changed = problemOfScalars(schema, write);
+  if (changed !== undefined) return changed;
   const condition = write.expectedModRevision ?? write.expected_mod_revision;
   if (condition !== undefined && condition !== null) return undefined;
   const unknown = unknownIn(schema, write) ?? beside;
@@ -93,8 +94,12 @@ function problemOf(schema: DescMessage, write: JsonObject, beside?: string): str
   return `has the unknown field ${JSON.stringify(unknown)}, which may be a misspelled condition such as expectedModRevision: correct or remove it`;
 }
 
-function problemOfNumbers({ fields }: DescMessage, part: JsonObject): string | undefined {
-  for (const { jsonName, name } of fields) {
+/** Finds values that the decoder would change without an error. */
+function problemOfScalars(schema: DescMessage, part: JsonObject): string | undefined {
+  const text = fieldWithoutBase64(schema, part);
+  if (text !== undefined)
+    return `has text that is not base64 in ${text.jsonName}: encode keys and values as base64`;
+  for (const { jsonName, name } of schema.fields) {
     const values = [part[jsonName] ?? part[name]].flat();
     if (!values.some((value) => typeof value === "number" && value > Number.MAX_SAFE_INTEGER)) continue;
     return `has a number beyond 2^53 in ${jsonName}: write it as a string, because JSON numbers are rounded`;
