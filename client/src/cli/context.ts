@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
@@ -51,6 +51,8 @@ export class CommandContext {
   readonly options: GlobalOptions;
   /** Asked for once. */
   #password: Promise<string> | undefined;
+  /** The contents of pipes by path. A pipe can be read only once. Regular files are read again, because they may be renewed. */
+  readonly #piped = new Map<string, Buffer>();
 
   constructor(io: CliIo, command: Command) {
     this.io = io;
@@ -141,8 +143,14 @@ export class CommandContext {
   }
 
   #file(flag: string, path: string): Buffer {
+    const absolute = resolve(this.io.cwd, path);
+    const piped = this.#piped.get(absolute);
+    if (piped !== undefined) return piped;
     try {
-      return readFileSync(resolve(this.io.cwd, path));
+      const isRegular = statSync(absolute, { throwIfNoEntry: false })?.isFile() === true;
+      const contents = readFileSync(absolute);
+      if (!isRegular) this.#piped.set(absolute, contents);
+      return contents;
     } catch (cause) {
       throw new CliError(exitCodes.usage, `${flag}: ${(cause as Error).message}`, { cause });
     }

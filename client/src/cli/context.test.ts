@@ -1,0 +1,56 @@
+import { execFile, execFileSync } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
+import type { Command } from "commander";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { type CliIo, CommandContext, type GlobalOptions } from "./context.ts";
+
+let authority: TestAuthority;
+let folder: string;
+beforeAll(async () => {
+  authority = await createTestAuthority();
+  folder = dirname(authority.caFile);
+});
+afterAll(() => authority.close());
+
+function contextWith(options: Partial<GlobalOptions>): CommandContext {
+  return new CommandContext({ cwd: folder, env: {} } as CliIo, { optsWithGlobals: () => options } as Command);
+}
+
+/** A named pipe to which another process writes these files once. */
+function pipeOf(name: string, ...files: readonly string[]): string {
+  const path = join(folder, name);
+  execFileSync("mkfifo", [path]);
+  const writer = execFile("sh", ["-c", 'exec cat "$@" > "$0"', path, ...files]);
+  onTestFinished(() => void writer.kill());
+  return path;
+}
+
+async function tokenOf(context: CommandContext): Promise<string> {
+  return ((await context.auth()) as { token: () => string }).token();
+}
+
+test("a token or certificate from a pipe serves every client of a command", async () => {
+  const { certFile, keyFile } = await authority.issue("client", { hosts: [] });
+  writeFileSync(join(folder, "token"), "first");
+  const tokenFile = pipeOf("token.pipe", join(folder, "token"));
+  const caFile = pipeOf("ca.pipe", authority.caFile);
+  const both = pipeOf("client.pipe", certFile, keyFile);
+  const context = contextWith({ tokenFile, caFile, certFile: both, keyFile: both });
+  expect(await tokenOf(context)).toBe("first");
+  // A second read of a pipe would block the test. Without the pipe, it fails.
+  rmSync(tokenFile);
+  expect(await tokenOf(context)).toBe("first");
+  const { tls } = context;
+  for (const path of [caFile, both]) rmSync(path);
+  expect(context.tls).toEqual(tls);
+});
+
+test("a token in a regular file is read again, because Kubernetes replaces it", async () => {
+  const context = contextWith({ tokenFile: "token" });
+  for (const token of ["first", "second"]) {
+    writeFileSync(join(folder, "token"), token);
+    expect(await tokenOf(context)).toBe(token);
+  }
+});
