@@ -96,6 +96,15 @@ describe("export and import", () => {
     expect((await rstore(from, ["export", file, "--resume"])).stderr).toContain("is complete already");
   });
 
+  test("an export to a device or a folder is refused without the advice to resume it", async () => {
+    for (const argv of [["/dev/null"], ["/dev/null", "--resume"], [folder]]) {
+      expect(await rstore(from, ["export", ...argv])).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining(`${argv[0]} is not a regular file`),
+      });
+    }
+  });
+
   test("--resume takes the options of the first attempt, also if that one wrote no file", async () => {
     await fill(from);
     const file = join(folder, "users.jsonl");

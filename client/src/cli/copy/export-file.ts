@@ -1,5 +1,5 @@
 import { createWriteStream } from "node:fs";
-import { type FileHandle, open } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import { finished, pipeline } from "node:stream/promises";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { TextSink } from "../text-sink.ts";
@@ -26,6 +26,15 @@ export type ExportFileState =
 /** Whether an interrupted export to this file can continue. Files whose names end with `.gz` are compressed. */
 export function canResume(path: string): boolean {
   return !path.endsWith(".gz");
+}
+
+/** Throws for a pipe, a device or a folder. An export creates its file, and writes at offsets in it. */
+export async function checkExportPath(path: string): Promise<void> {
+  // Other errors are reported when the file is opened.
+  const found = await stat(path).catch(() => undefined);
+  if (found === undefined || found.isFile()) return;
+  const message = `${path} is not a regular file: name a new file, or give no name to write to standard output`;
+  throw new CliError(exitCodes.usage, message);
 }
 
 /** Reads the first line and the last complete line of an export. */

@@ -8,7 +8,13 @@ import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { json } from "../output.ts";
 import { plural } from "../plural.ts";
 import { TextSink } from "../text-sink.ts";
-import { canResume, type ExportFileState, openExport, readExportFile } from "./export-file.ts";
+import {
+  canResume,
+  checkExportPath,
+  type ExportFileState,
+  openExport,
+  readExportFile,
+} from "./export-file.ts";
 import { endLine, headLine } from "./key-line.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 
@@ -113,6 +119,7 @@ function totalOf(client: Client, range: RangeOptions): { readonly keys: number |
 }
 
 async function stateBefore({ file, resume, revision, prefix }: ExportOptions): Promise<ExportFileState> {
+  if (file !== undefined) await checkExportPath(file);
   if (!resume) return { state: "none" };
   if (file === undefined || !canResume(file)) {
     throw new CliError(exitCodes.usage, "--resume needs the name of an uncompressed file");
