@@ -278,7 +278,7 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
   const cause = attemptErrorFromAnswer(error?.code ?? 13, error?.message ?? "ended", error?.detail);
   if (cause.reason !== "compacted") return cause;
   const message =
-    "the watch was too far behind, and changes that it has not returned are compacted: read the keys again and watch from there, as a watch with { current: true } does";
+    "changes that the watch has not returned are compacted, because it was too far behind or the store was restored: read the keys again and watch from there, as a watch with { current: true } does";
   return new RstoreError("compacted", message, { facts: cause.facts, cause });
 }
 
