@@ -1,8 +1,20 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { copyFileSync, cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
+import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -37,6 +49,28 @@ function start(cluster: Cluster, ...argv: readonly string[]) {
 
 describe("a backup", () => {
   const cluster = useCluster(1);
+
+  it.skipIf(announced(!existsSync("/dev/full") && "they need /dev/full"))(
+    "with --follow goes on when its output can't be written, and reports that once",
+    async () => {
+      await newestVersion(cluster());
+      const folder = join(cluster().directory, "without-log");
+      const argv = ["--endpoints", cluster().replica(0).clientUrl, "backup", "create", folder];
+      const full = openSync("/dev/full", "w");
+      const child = spawn(process.execPath, [program, ...argv, "--follow", "--every", "1s"], {
+        env: cleanEnvironment(),
+        stdio: ["ignore", full, "pipe"],
+      });
+      closeSync(full);
+      onTestFinished(() => void child.kill("SIGKILL"));
+      const [stderr, ended] = [text(child.stderr!), once(child, "close")];
+      const backups = () => readdirSync(folder).filter((name) => name.endsWith(".backup"));
+      await eventually("an increment", () => existsSync(folder) && backups().length > 1);
+      child.kill("SIGTERM");
+      expect(await ended).toEqual([0, null]);
+      expect((await stderr).match(/can't write the output: ENOSPC/g)).toHaveLength(1);
+    },
+  );
 
   it("of the first format opens in this version", async () => {
     const restored = await clusterForTest(0);

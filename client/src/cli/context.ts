@@ -24,8 +24,8 @@ export interface CliIo {
   readonly stderr: Writable & { readonly isTTY?: boolean };
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
-  /** Keeps the command running when the reader of its standard output ends. */
-  readonly outliveReader?: () => void;
+  /** Keeps the command running when its standard output can't be written. */
+  readonly outliveOutput?: () => void;
 }
 
 export interface GlobalOptions {

@@ -2,14 +2,16 @@ import { exactArguments } from "./exact-arguments.ts";
 import { podVariables } from "./pod-access.ts";
 import { run } from "./program.ts";
 
-let endsWithReader = true;
+let endsWithOutput = true;
+let hasReportedOutput = false;
 // It is no error if the reader closes the pipe, as in `rstore range | head`. A full disk is an error.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") {
+  const isError = error.code !== "EPIPE";
+  if (isError && !hasReportedOutput) {
     process.stderr.write(`rstore: can't write the output: ${error.message}\n`);
-    process.exit(1);
+    hasReportedOutput = true;
   }
-  if (endsWithReader) process.exit(0);
+  if (endsWithOutput) process.exit(isError ? 1 : 0);
 });
 // If standard error is closed, errors can't be reported.
 process.stderr.on("error", () => {});
@@ -36,8 +38,8 @@ process.exitCode = await run(exactArguments(process.argv.slice(2), { pids, throu
   stderr: process.stderr,
   env: process.env,
   cwd: currentFolder(),
-  outliveReader() {
-    endsWithReader = false;
+  outliveOutput() {
+    endsWithOutput = false;
   },
 });
 

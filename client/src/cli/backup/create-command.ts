@@ -113,8 +113,8 @@ async function follow(
   options: Omit<FollowOptions, "state">,
   statusAddress: ListenAddress | undefined,
 ): Promise<void> {
-  // The output is only a log. The backups must go on when its reader ends, as journald does at a restart.
-  context.io.outliveReader?.();
+  // The output is only a log. The backups must go on when journald restarts, or the disk of the log is full.
+  context.io.outliveOutput?.();
   const { FollowState } = await import("./follow-state.ts");
   const state = new FollowState();
   const { serveStatus } = await import("./status-server.ts");
