@@ -72,6 +72,16 @@ describe("a backup", () => {
     },
   );
 
+  it("is continued by an increment although the first endpoint is a replica with an empty disk", async () => {
+    await newestVersion(cluster());
+    const blank = await (await clusterForTest(0)).addReplica();
+    const create = ["backup", "create", join(cluster().directory, "beside-blank")];
+    const { revision } = await rstoreJson<{ revision: number }>(cluster(), create);
+    const endpoints = ["--endpoints", `${blank.clientUrl},${cluster().replica(0).clientUrl}`];
+    const next = await rstoreJson(undefined, [...create, "--incremental", ...endpoints]);
+    expect(next).toMatchObject({ afterRevision: revision });
+  });
+
   it("of the first format opens in this version", async () => {
     const restored = await clusterForTest(0);
     await rstoreJson(undefined, ["restore", stored, "--data-dir", join(restored.directory, "r1")]);

@@ -56,7 +56,8 @@ async function* answer(
   const problem = checkConsistency(consistency);
   if (problem) throw problem;
   const { clusterId: own } = api.answerState();
-  if (clusterId !== 0n && clusterId !== own) {
+  // A replica without a cluster refuses the read below, and the client asks another one.
+  if (clusterId !== 0n && own !== 0n && clusterId !== own) {
     const message = `this is cluster ${formatId(own)}, and the earlier backup is of cluster ${formatId(clusterId)}`;
     throw new ReplicaError("wrong-cluster", message);
   }
