@@ -50,7 +50,7 @@ test("--follow changes to the cluster that has most endpoints now, and reports e
   await copied("c1");
   replicas[2]!.clusterId = 0xc2n;
   await copied("c1", "c2");
-  process.emit("SIGHUP", "SIGHUP");
+  process.emit("SIGINT", "SIGINT");
   const { code, stderr } = await ended;
   expect(code).toBe(0);
   expect(stderr.match(/different clusters: cluster \w+/g)).toHaveLength(2);
