@@ -110,7 +110,7 @@ export function deleteOperation(scope: KeyScope, key: BytesLike, options: Delete
   const end = options.rangeEnd ?? undefined;
   const toEnd = flagField(options.toEnd, "toEnd");
   const prefix = flagField(options.prefix, "prefix");
-  // In a scope the full key is never empty, so an empty variable would delete all keys of the scope.
+  // The scope adds its prefix to an empty key. Without this check, an empty variable would delete the whole scope.
   if (prefix || toEnd || end !== undefined) keyFrom(key);
   // An empty end means the end of the store, which is wrong if the scope ends before.
   const scopeEnd = toEnd ? prefixEnd(scope.prefix) : noBytes;

@@ -235,7 +235,7 @@ describe("text", () => {
     expect(broken(checkMarks, "replica/src/a.test.ts", text)).toEqual(["replica/src/a.test.ts:1"]);
   });
 
-  it("allows a skip that prints its reason, and the word in a string", () => {
+  it("allows a skip that prints its reason, and a to-do mark in a string", () => {
     expect(broken(checkMarks, "a.test.ts", `it.skipIf(announced(reason))("${todo}", f);`)).toEqual([]);
   });
 });

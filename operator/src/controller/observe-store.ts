@@ -38,7 +38,7 @@ const planLivesMs = 60_000;
 
 /**
  * Collects the input of the plan. On the way it keeps the certificates, the pod for backups and `spec.access`.
- * @param read objects from an earlier reconcile that are still current; absent: they are read now
+ * @param read Current objects from an earlier reconcile. Without them, the objects are read again.
  */
 export async function observeStore(
   parts: ReconcilerParts,

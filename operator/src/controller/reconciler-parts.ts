@@ -17,7 +17,7 @@ export interface ReconcilerParts {
   readonly log: Logger;
   readonly images: ImageSource;
   readonly operator: OperatorPeer;
-  /** Who sets the user of pods, for stores without that setting; absent: the operator. */
+  /** Who sets the user of pods if a store does not specify it. The default is the operator. */
   readonly runAs?: RunAs;
   /** The address of the replica whose pod has this IP; absent: the IP with the replica's own ports. */
   readonly addressOf?: (ip: string) => ReplicaAddress;
