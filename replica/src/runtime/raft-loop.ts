@@ -160,6 +160,11 @@ export class RaftLoop {
     return this.#writing[0]?.sinceMs;
   }
 
+  /** Whether so many disk writes are in progress that a leader proposes no further entry. */
+  get waitsForDisk(): boolean {
+    return this.#writing.length >= this.#parts.limits.appendsUnderWayMax;
+  }
+
   /** Schedules the next turn for the time when something is due. */
   #sleep(nowMs: number, effectsDueMs: number): void {
     const { node, queue, reads, limits, sleepMaxTicks } = this.#parts;
@@ -184,7 +189,7 @@ export class RaftLoop {
   }
 
   #turn(): void {
-    const { clock, node, proposals, reads, effects, limits } = this.#parts;
+    const { clock, node, proposals, reads, effects } = this.#parts;
     this.#turns += 1;
     this.#tick();
     const messages = this.#messages;
@@ -193,7 +198,7 @@ export class RaftLoop {
     const tasks = this.#tasks;
     this.#tasks = [];
     for (const task of tasks) task();
-    if (node.role === "leader" && this.#writing.length < limits.appendsUnderWayMax) {
+    if (node.role === "leader" && !this.waitsForDisk) {
       proposals.proposeWaiting((data) => node.propose(data));
     }
     reads.request((requestId) => node.readIndex(requestId));

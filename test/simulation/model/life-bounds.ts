@@ -105,9 +105,10 @@ export class LifeBounds implements LifeListener {
     const { term, log } = leader.node;
     const { appliedIndex } = leader.machine;
     this.#leader = { term, appliedIndex };
+    // The followers may have committed the whole log while the leader's own disk keeps it from proposing more.
+    const isIdle = appliedIndex === log.lastIndex && !leader.loop.waitsForDisk;
     if (term !== before?.term) this.#allowedMs += (electionTimeoutMs + clusterTimeSavedMs) / SLOWEST;
-    else if (appliedIndex === log.lastIndex || appliedIndex !== before.appliedIndex)
-      this.#countedMs += LOOK_MS;
+    else if (isIdle || appliedIndex !== before.appliedIndex) this.#countedMs += LOOK_MS;
     for (const name of this.#running) this.#checkLate(name, this.#lives.get(name)!);
   }
 
