@@ -25,6 +25,8 @@ const { RSTORE_BACKUP_SEED, RSTORE_BACKUP_RUNS = "20", RSTORE_SAMPLE_BY = "" } =
 const firstSeed = Number(
   RSTORE_BACKUP_SEED ?? createHash("sha256").update(RSTORE_SAMPLE_BY).digest().readUInt32BE(),
 );
+const runs = Number(RSTORE_BACKUP_RUNS);
+const timeoutMs = Math.max(runs, 20) * 30_000;
 
 const BEGAN_MS = Date.parse("2026-05-04T10:00:00Z");
 const RAISED_BY = 1_000_000_000n;
@@ -211,12 +213,16 @@ async function live(seed: number): Promise<void> {
 beforeEach(() => void vi.useFakeTimers({ toFake: ["Date"] }));
 afterEach(() => void vi.useRealTimers());
 
-test("a restored store equals the source at its revision, whatever happened in it and during its backups", async () => {
-  for (let run = 0; run < Number(RSTORE_BACKUP_RUNS); run++) {
-    const seed = firstSeed + run;
-    await live(seed).catch((error: Error) => {
-      error.message = `RSTORE_BACKUP_SEED=${seed} RSTORE_BACKUP_RUNS=1: ${error.message}`;
-      throw error;
-    });
-  }
-}, 600_000);
+test(
+  "a restored store equals the source at its revision, whatever happened in it and during its backups",
+  async () => {
+    for (let run = 0; run < runs; run++) {
+      const seed = firstSeed + run;
+      await live(seed).catch((error: Error) => {
+        error.message = `RSTORE_BACKUP_SEED=${seed} RSTORE_BACKUP_RUNS=1: ${error.message}`;
+        throw error;
+      });
+    }
+  },
+  timeoutMs,
+);

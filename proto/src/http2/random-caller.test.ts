@@ -11,6 +11,7 @@ import type { HeaderFields, StreamHandler } from "./types.ts";
 /** Set this variable to search longer or to repeat a failure. */
 const firstSeed = Number(process.env.RSTORE_HTTP2_SEED ?? 1);
 const runs = Number(process.env.RSTORE_HTTP2_RUNS ?? 20);
+const timeoutMs = Math.max(runs, 20) * 6000;
 const ok = encodeHeaders({ ":status": 200 });
 const lastPing = Buffer.from("the end.");
 const trailers = encodeHeaders({ "grpc-status": "0" });
@@ -141,16 +142,20 @@ async function converse(seed: number): Promise<void> {
   near.destroy();
 }
 
-test("every request of a random valid caller is answered completely, within its windows, and closed once", async () => {
-  const seeds = Array.from({ length: runs }, (_, run) => firstSeed + run);
-  const conversations = seeds.map((seed) =>
-    converse(seed).catch((error: Error) => {
-      error.message = `RSTORE_HTTP2_SEED=${seed} RSTORE_HTTP2_RUNS=1: ${error.message}`;
-      throw error;
-    }),
-  );
-  await Promise.all(conversations);
-});
+test(
+  "every request of a random valid caller is answered completely, within its windows, and closed once",
+  async () => {
+    const seeds = Array.from({ length: runs }, (_, run) => firstSeed + run);
+    const conversations = seeds.map((seed) =>
+      converse(seed).catch((error: Error) => {
+        error.message = `RSTORE_HTTP2_SEED=${seed} RSTORE_HTTP2_RUNS=1: ${error.message}`;
+        throw error;
+      }),
+    );
+    await Promise.all(conversations);
+  },
+  timeoutMs,
+);
 
 /** Returns what the server sends until it has answered the last ping. */
 async function replay(sent: readonly Buffer[], random: SeededRandom): Promise<Buffer> {

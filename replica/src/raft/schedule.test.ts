@@ -127,7 +127,7 @@ function search(name: string, arbitrary: fc.Arbitrary<Schedule>, defaultRuns: nu
     if (!details.failed) return;
     const reproduction =
       `RSTORE_SCHEDULE_SEED=${details.seed} RSTORE_SCHEDULE_PATH=${details.counterexamplePath} ` +
-      `npx vitest run src/raft/schedule.test.ts -t "${name}"`;
+      `npx vitest run --root replica src/raft/schedule.test.ts -t "${name}"`;
     const error = details.errorInstance instanceof Error ? details.errorInstance.message : "interrupted";
     expect.fail(
       `${error}\nrun ${details.numRuns}: ${reproduction}\n${JSON.stringify(details.counterexample?.[0])}`,
