@@ -1,10 +1,6 @@
 import { defineConfig } from "vitest/config";
+import { prepareTests, sharedSettings } from "../proto/testing/prepare-tests.ts";
 
-export default defineConfig({
-  test: {
-    include: ["monitoring/**/*.test.ts"],
-    testTimeout: 60_000,
-    hookTimeout: 30_000,
-    reporters: ["default", ["json", { outputFile: "test-results.json" }]],
-  },
-});
+prepareTests();
+
+export default defineConfig({ test: sharedSettings });

@@ -6,7 +6,6 @@ prepareTests();
 export default defineConfig({
   test: {
     ...sharedSettings,
-    include: ["src/**/*.test.ts"],
     // Test files share the loaded modules, whose import took three quarters of the processor time. So a test must undo what
     // it changes outside of itself.
     isolate: false,

@@ -3,6 +3,4 @@ import { prepareTests, sharedSettings } from "../proto/testing/prepare-tests.ts"
 
 prepareTests();
 
-export default defineConfig({
-  test: { ...sharedSettings, include: ["src/**/*.test.ts"] },
-});
+export default defineConfig({ test: sharedSettings });

@@ -1,5 +1,5 @@
 import { configDefaults, defineConfig } from "vitest/config";
-import { prepareTests, sharedSettings } from "../proto/testing/prepare-tests.ts";
+import { prepareTests, reportersTo, sharedSettings } from "../proto/testing/prepare-tests.ts";
 
 prepareTests();
 
@@ -42,7 +42,7 @@ export default defineConfig(({ mode }) => {
       // Most of the time is spent waiting for elections and starts, even with two cores.
       maxWorkers: files === undefined || mode === "kubernetes" || part === "beside" ? 2 : 1,
       maxConcurrency: Number(process.env.RSTORE_CLUSTER_LANES ?? lanes[mode] ?? 3),
-      reporters: ["default", ["json", { outputFile: `test-results${suffix}.json` }]],
+      reporters: reportersTo(`test-results${suffix}.json`),
     },
   };
 });

@@ -1,16 +1,23 @@
 import { realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
 import type { TestUserConfig } from "vitest/config";
+import { NameFilterCheck } from "./name-filter.ts";
+
+/** The reporters of a run that writes its results to this file. */
+export function reportersTo(outputFile: string): NonNullable<TestUserConfig["reporters"]> {
+  return ["default", ["json", { outputFile }], new NameFilterCheck()];
+}
 
 /** The settings of vitest that all packages share. */
 export const sharedSettings = {
+  include: ["**/*.test.ts"],
   // Long timeouts for a busy machine. A normal run needs a fraction of them.
   testTimeout: 120_000,
   hookTimeout: 120_000,
   expect: { poll: { timeout: 60_000 } },
   // vitest leaves one core idle by default: half of a machine with two.
   maxWorkers: "100%",
-  reporters: ["default", ["json", { outputFile: "test-results.json" }]],
+  reporters: reportersTo("test-results.json"),
 } satisfies TestUserConfig;
 
 /** Variables that configure rstore, etcd, S3 or tracing. In a developer's shell they may name a store that is in use. */
@@ -19,13 +26,22 @@ const programVariable = /^(RSTORE|ETCD|ETCDCTL|AWS|OTEL)_/;
 /** Variables that steer the tests themselves. */
 const testVariable = new RegExp(
   `^RSTORE_(${[
-    "(ACCESS|BACKUP|ETCD|HTTP2)_(SEED|RUNS)",
+    "(ACCESS|BACKUP|ETCD|HTTP2|NONSENSE)_(SEED|RUNS)",
     "(FAULTS|IMAGE|SCHEDULE|TEST)_.+",
     "CLUSTER_(ALL|LANES|REPORT)",
     "STORAGE_CLASS(_LOCAL)?",
     "CHART_BEFORE|CHROMIUM|MUTATION|NODE_FAULTS|PROMETHEUS_DEFINITIONS|SAMPLE_BY",
   ].join("|")})$`,
 );
+
+/** Variables that tests read as numbers. With another text, a random search would make no run and pass. */
+const numberVariable = /^RSTORE_\w+_(SEED|RUNS|SECONDS|MINUTES|LANES)$/;
+
+function checkNumber(name: string, value: string | undefined): void {
+  if (!numberVariable.test(name) || /^\d+(\.\d+)?$/.test(value ?? "")) return;
+  if (name === "RSTORE_SCHEDULE_SEED" && value === "random") return;
+  throw new Error(`${name} must be a number such as 30, not "${value}"`);
+}
 
 /** Whether tests and their processes may see a variable of the developer's shell. */
 export function isPassedToTests(name: string): boolean {
@@ -34,7 +50,7 @@ export function isPassedToTests(name: string): boolean {
   return !programVariable.test(name) || testVariable.test(name);
 }
 
-/** Called by the configuration of vitest, whose workers inherit the environment. Throws if Node.js is too old. */
+/** Called by the configuration of vitest, whose workers inherit the environment. Throws if the tests can't run as asked. */
 export function prepareTests(): void {
   if (!process.features.typescript) {
     throw new Error(
@@ -42,7 +58,10 @@ export function prepareTests(): void {
         'or npx. If npm is set to run no install scripts, also run "npm rebuild node --ignore-scripts=false".',
     );
   }
-  for (const name of Object.keys(process.env)) if (!isPassedToTests(name)) delete process.env[name];
+  for (const [name, value] of Object.entries(process.env)) {
+    if (isPassedToTests(name)) checkNumber(name, value);
+    else delete process.env[name];
+  }
   // Programs print the real path of their folder, and tests compare it with the path that they gave.
   process.env.TMPDIR = realpathSync(tmpdir());
   // curl and gRPC would call a proxy for the tests' replicas. Tests that install packages may need the proxy.

@@ -23,6 +23,17 @@ describe("the variables of a developer's shell", () => {
     expect(isPassedToTests("FORCE_COLOR")).toBe(false);
   });
 
+  it.each([
+    ["RSTORE_BACKUP_RUNS", "1,000"],
+    ["RSTORE_FAULTS_MINUTES", "30m"],
+    ["RSTORE_FAULTS_SEED", "random"],
+    ["RSTORE_HTTP2_RUNS", ""],
+  ])("stop the tests if %s is %j and not a number", (name, value) => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv(name, value);
+    expect(prepareTests).toThrow(`${name} must be a number`);
+  });
+
   it("reach tests that read them: add new ones to proto/testing/prepare-tests.ts", () => {
     const read = tests.flatMap(({ text }) => text.match(/(?<=process\.env\.)RSTORE_\w+/g) ?? []);
     const documented = ["CONTRIBUTING.md", "docs/testing.md"].flatMap(
@@ -43,6 +54,21 @@ it("tests get the real path of a temporary folder that is a symbolic link, as on
   vi.stubEnv("TMPDIR", join(folder, "link"));
   prepareTests();
   expect(tmpdir()).toBe(folder);
+});
+
+it("a run fails if -t selects no test", () => {
+  const folder = scratchDirectory("filter");
+  onTestFinished(() => removeScratch(folder));
+  writeFileSync(join(folder, "a.test.ts"), 'test("a write is durable (B4)", () => {});');
+  const config = join(repositoryRoot, "proto/vitest.config.ts");
+  const run = (name: string) =>
+    spawnSync(
+      join(repositoryRoot, "node_modules/.bin/vitest"),
+      ["run", "--globals", "-r", folder, "-c", config, "-t", name],
+      { encoding: "utf8" },
+    );
+  expect(run("durable (B4)")).toMatchObject({ status: 1, stderr: expect.stringContaining("No test ran") });
+  expect(run("durable \\(B4\\)").status).toBe(0);
 });
 
 it("turbo repeats cached tests when a document that they read has changed", () => {

@@ -36,8 +36,8 @@ const [unknown, internal] = [2, 13];
 /** These calls wait for something. */
 const waiting = new Set(["Lock", "Campaign"]);
 
-/** `SEED=7 npx vitest run nonsense` in this folder tries other requests. */
-const seed = Number(process.env.SEED ?? 1);
+/** `RSTORE_NONSENSE_SEED=7` tries other requests. */
+const seed = Number(process.env.RSTORE_NONSENSE_SEED ?? 1);
 
 describe(`nonsense, seed ${seed}`, () => {
   const cluster = useCluster(3, { nodeFlags: () => ["--max-old-space-size=256"] });
