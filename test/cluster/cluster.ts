@@ -279,11 +279,15 @@ export class Cluster {
   }
 
   /** Kills all processes and deletes all files. */
+  /** Ends everything. Rejects if a replica crashed at any time, also if the test started it again. */
   async dispose(): Promise<void> {
+    const replicas = [...this.replicas, ...this.#forgotten];
     for (const client of this.#clients) client.close();
-    await Promise.all([...this.replicas, ...this.#forgotten].map((replica) => replica.kill()));
+    await Promise.all(replicas.map((replica) => replica.kill()));
     this.links?.close();
     removeScratch(this.directory);
+    const crashes = replicas.flatMap((replica) => replica.crashes);
+    if (crashes.length > 0) throw new Error(crashes.join("\n"));
   }
 }
 

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import type { Client } from "@connectrpc/connect";
 import type { StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import type { GetIdentityResponse, MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { exitCodes } from "@rstore/replica/internal/errors";
 import { eventually } from "./eventually.ts";
 import { freePort } from "./ports.ts";
 import { forgetProcess, watchProcess } from "./reaper.ts";
@@ -36,6 +37,12 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
+/** Whether a process ended because of a bug. No fault that a test causes excuses these ends. */
+function isCrash({ code, signal }: Exit): boolean {
+  const bySignal = ["SIGABRT", "SIGBUS", "SIGILL", "SIGSEGV", "SIGTRAP"].includes(signal ?? "");
+  return bySignal || code === exitCodes.internal || code === exitCodes.diverged;
+}
+
 const startTimeoutMs = 120_000;
 const stopTimeoutMs = 120_000;
 
@@ -53,6 +60,8 @@ export class ReplicaProcess {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly metricsPort: number;
+  /** For each process that ended because of a bug: how it ended, and the end of its log. */
+  readonly crashes: string[] = [];
   #options: ReplicaProcessOptions;
   #child: ChildProcess | undefined;
   #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
@@ -163,7 +172,10 @@ export class ReplicaProcess {
     this.#exit = once(child, "exit").then(([code, signal]) => {
       forgetProcess(pid);
       this.#child = undefined;
-      return { code, signal };
+      const exit = { code, signal };
+      if (isCrash(exit))
+        this.crashes.push(`${this.name} crashed with ${signal ?? `code ${code}`}\n${this.logTail()}`);
+      return exit;
     });
   }
 
