@@ -38,6 +38,8 @@ export interface AssemblyParts<Transport extends PeerTransport> {
   readonly tracing?: Tracing | undefined;
   /** Problems outside of the store, such as an expired certificate or a deleted data directory. */
   readonly hostProblems?: () => readonly string[];
+  /** Whether the data directory waits because too many files are open. */
+  readonly waitsForFiles?: () => boolean;
   /** Called when the process must end. Nothing may be sent or answered afterwards. */
   readonly failed: (error: FatalError) => void;
   readonly createTransport: (handler: PeerHandler) => Transport;

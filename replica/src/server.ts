@@ -82,13 +82,13 @@ export async function startReplica(
   const metrics = new Metrics();
   const tls = await openTls(config, log);
   const probes = await startProbes(config, metrics, log, tls);
-  const directory = await openDirectory(config, log, metrics, failed);
+  const opened = await openDirectory(config, log, metrics, failed);
   const place = await DirectoryWatch.start(layoutOf(config.dataDir));
   const tracing = await startTracing({ ...config, version, log });
   const peerLimits = { deadPeerMs: config.missedHeartbeats * config.heartbeatIntervalMs };
   const dial = dialPeers(tls.peers, clock, log);
   const { lifecycle, replica, handler, transport, disk, intake } = await assembleReplica({
-    directory,
+    ...opened,
     machine: systemMachine,
     config,
     clock,
@@ -163,15 +163,16 @@ export async function startReplica(
   };
 }
 
-function openDirectory(
+async function openDirectory(
   config: ReplicaConfig,
   log: ReplicaEvents,
   metrics: Metrics,
   failed: (error: FatalError) => void,
-): Promise<DataDirectory> {
+): Promise<{ directory: DataDirectory; waitsForFiles: () => boolean }> {
   const noted = (note: string): void => log.record("storage.repaired", { note });
-  return openDataDirectory(config.dataDir, {
-    machine: withPatience(systemMachine, noted),
+  const machine = withPatience(systemMachine, noted);
+  const directory = await openDataDirectory(config.dataDir, {
+    machine,
     randomBytes,
     decodeConfiguration,
     onFatal: failed,
@@ -180,6 +181,7 @@ function openDirectory(
     noted,
     logFlushed: (entries) => metrics.runtime.logFlushEntries.observe(entries),
   });
+  return { directory, waitsForFiles: () => machine.isWaiting() };
 }
 
 /** The one place that decides who may do what, on the ports for clients and metrics. */

@@ -88,7 +88,8 @@ describe("what a replica is", () => {
       diskRefusals: new DiskRefusals(systemClock, limits),
     };
     const full = { report: { state: "full" }, problems: () => ["the disk is almost full"] };
-    const replica = new Replica({ ...parts, disk: full as unknown as DiskWatch });
+    const waitsForFiles = vi.fn(() => false);
+    const replica = new Replica({ ...parts, waitsForFiles, disk: full as unknown as DiskWatch });
     lifecycle.start(transport);
     expect(replica.readiness()).toEqual(["not initialised: the replica belongs to no cluster"]);
     await lifecycle.bootstrap(clusterId, memberId());
@@ -97,8 +98,10 @@ describe("what a replica is", () => {
     const writing = vi.spyOn(lifecycle.member!.loop, "writingSinceMs", "get");
     writing.mockReturnValue(systemClock.nowMs() - 60_000);
     expect(replica.readiness()).toEqual([]);
-    const stalled = /has not completed a write.*the disk.*too many files are open/;
-    expect(replica.status().problems).toContainEqual(expect.stringMatching(stalled));
+    const stalled = () => replica.status().problems.find((one) => one.includes("has not completed a write"));
+    expect(stalled()).toMatch(/stores nothing: look at the disk \(dmesg\)$/);
+    waitsForFiles.mockReturnValue(true);
+    expect(stalled()).toMatch(/stores nothing: too many files are open/);
     lifecycle.removedAt(5n);
     expect(replica.readiness()).toEqual([expect.stringContaining('"rstore reset"')]);
   });

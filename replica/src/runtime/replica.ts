@@ -53,6 +53,8 @@ interface ReplicaParts {
   readonly diskRefusals: DiskRefusals;
   /** Problems outside of the store, such as an expired certificate or a deleted data directory. */
   readonly hostProblems?: (() => readonly string[]) | undefined;
+  /** Whether the data directory waits because too many files are open. */
+  readonly waitsForFiles?: (() => boolean) | undefined;
 }
 
 /** Serves the RPC layer with the member that runs in this replica, if there is one. */
@@ -153,7 +155,10 @@ export class Replica implements ReplicaApi, StateReads {
     const sinceMs = this.#lifecycle.member?.loop.writingSinceMs;
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
     if (sinceMs === undefined || clock.nowMs() - sinceMs < allowedMs) return undefined;
-    return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: look at the disk (dmesg), and for "too many files are open" in the log`;
+    const advice = this.#parts.waitsForFiles?.()
+      ? "too many files are open. Raise the limit of open files, or lower --connections-max"
+      : "look at the disk (dmesg)";
+    return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
   }
 
   #notServing(leaderlessMs: number): readonly string[] {

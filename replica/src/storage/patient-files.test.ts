@@ -67,3 +67,20 @@ it("the replica ends with the cause if it lasts", async () => {
   });
   expect(fatal.map(({ message }) => message)).toEqual([expect.stringContaining("too many open files")]);
 });
+
+it("the machine reports that it waits until the file is open", async () => {
+  const waiting: boolean[] = [];
+  const machine = withPatience(
+    crowdedMachine(),
+    () => {},
+    (_, callback) => {
+      waiting.push(machine.isWaiting());
+      crowded = false;
+      setImmediate(callback);
+      return () => {};
+    },
+  );
+  crowded = true;
+  await machine.files.syncFolder(folder);
+  expect([...waiting, machine.isWaiting()]).toEqual([true, false]);
+});

@@ -8,6 +8,11 @@ const TRIES_MAX = 200;
 const NOTE =
   "too many files are open, so the data directory waits: raise the limit of open files, or lower --connections-max";
 
+export interface PatientMachine extends Machine {
+  /** Whether an operation waits because too many files are open. */
+  isWaiting(): boolean;
+}
+
 /**
  * A machine that waits while the process or the system has too many open files, for example because of many connections.
  * Otherwise that would count as a failure of the disk. `noted` is called with the reason when it begins to wait.
@@ -16,22 +21,24 @@ export function withPatience(
   machine: Machine,
   noted: (note: string) => void,
   after: typeof systemAfter = systemAfter,
-): Machine {
+): PatientMachine {
   const { files } = machine;
-  let isWaiting = false;
+  let waiting = 0;
   const patiently = async <T>(task: () => Promise<T>): Promise<T> => {
-    for (let tries = 1; ; tries++) {
-      try {
-        const result = await task();
-        if (tries > 1) isWaiting = false;
-        return result;
-      } catch (error) {
-        const { code } = error as NodeJS.ErrnoException;
-        if ((code !== "EMFILE" && code !== "ENFILE") || tries === TRIES_MAX) throw error;
-        if (!isWaiting) noted(NOTE);
-        isWaiting = true;
-        await new Promise<void>((resolve) => void after(RETRY_MS, resolve));
+    let tries = 1;
+    try {
+      for (; ; tries++) {
+        try {
+          return await task();
+        } catch (error) {
+          const { code } = error as NodeJS.ErrnoException;
+          if ((code !== "EMFILE" && code !== "ENFILE") || tries === TRIES_MAX) throw error;
+          if (tries === 1 && waiting++ === 0) noted(NOTE);
+          await new Promise<void>((resolve) => void after(RETRY_MS, resolve));
+        }
       }
+    } finally {
+      if (tries > 1) waiting--;
     }
   };
   const patientFiles: FileSystem = {
@@ -50,6 +57,7 @@ export function withPatience(
   };
   return {
     files: patientFiles,
+    isWaiting: () => waiting > 0,
     openTables: (file, tables) => machine.openTables(file, tables),
     checkDataFile: (file, options) => machine.checkDataFile(file, options),
     lockDirectory: (file, directory) => machine.lockDirectory(file, directory),
