@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { ChangePacker, encodeContent } from "@rstore/proto/backup/changes";
 import { sectionKinds } from "@rstore/proto/backup/sections";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { clientOf, ends, replica } from "../../testing/client-harness.ts";
 import { BackupError } from "./backup-error.ts";
 import { Follower } from "./follow.ts";
@@ -199,6 +199,37 @@ it("a nightly backup that fails is tried again soon, and not the next night", as
   await eventually(() => expect(said.join()).toContain("Trying again"));
   source.isCutOff = false;
   await eventually(() => expect(target.names).toEqual(["5-10"]));
+});
+
+it("a full copy that fails beside a nightly increment is tried again soon", async () => {
+  const target = new MemoryTarget();
+  target.room = -1;
+  const { said } = await follow(new Source(), 86_400_000, 0, { target, everyMs: 86_400_000 });
+  await eventually(() => expect(said.join()).toContain("no full copy"));
+  target.room = 10;
+  await eventually(() => expect(target.names).toContain("0-10"));
+});
+
+it("a full copy that is due does not wait for the next increment", async () => {
+  const source = new Source();
+  await follow(source, 50, undefined, { everyMs: 86_400_000 });
+  await eventually(() => expect(source.copiesBegun).toBeGreaterThan(1));
+});
+
+it("a deleted nightly backup is replaced after the next check, and not the next night", async () => {
+  const source = new Source();
+  const { target } = await follow(source, 86_400_000, undefined, { everyMs: 86_400_000, checkEveryMs: 1 });
+  await eventually(() => expect(target.names).toEqual(["0-10"]));
+  await target.delete("0-10");
+  await eventually(() => expect(target.names).toEqual(["0-10"]));
+});
+
+it("an interval of a month does not overflow the timer, which would end at once", async () => {
+  const warned = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warned.mockRestore());
+  const { target } = await follow(new Source(), 30 * 86_400_000, undefined, { everyMs: 30 * 86_400_000 });
+  await eventually(() => expect(target.names).toContain("0-10"));
+  expect(warned).not.toHaveBeenCalled();
 });
 
 it("the state says from when to when a restore is possible, and why the last attempt failed", async () => {

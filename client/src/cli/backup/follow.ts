@@ -33,6 +33,11 @@ const REPORT_EVERY_MS = 60_000;
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 300_000;
 
+/** A longer timer ends at once. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
+
+type Task = "backup" | "full copy";
+
 /**
  * Writes increments until the signal is aborted, and full copies beside them, so that a long copy delays no increment.
  * Failures are reported and tried again.
@@ -45,6 +50,8 @@ export class Follower {
   #last: BackupEntry | undefined;
   /** When the next full copy begins, by the clock of this process, which is never set back. */
   #copyDueMs = 0;
+  /** When the target is listed next, by the same clock. */
+  #checkDueMs = 0;
   /** Set while a full copy is written. */
   #copying: Promise<void> | undefined;
   /** Whether a backup before the last one is missing. The next full copy ends that. */
@@ -61,38 +68,49 @@ export class Follower {
 
   /** `last` is the newest backup in the target, and `fullMs` the time of the newest full copy. */
   async run(last: BackupEntry | undefined, fullMs: number): Promise<void> {
-    const { signal, everyMs, fullEveryMs } = this.#options;
+    const { fullEveryMs, checkEveryMs } = this.#options;
     this.#last = last;
     // The time of a copy may be in the future if a clock was wrong.
     this.#copyDueMs = performance.now() + fullEveryMs - Math.max(0, Date.now() - fullMs);
-    const checking = this.#keepChecking();
+    this.#checkDueMs = performance.now() + checkEveryMs;
+    await Promise.all([
+      this.#repeat("backup", async (nextMs) => {
+        await this.#step();
+        return nextMs;
+      }),
+      this.#repeat("full copy", () => this.#copyIfNeeded()),
+    ]);
+  }
+
+  /** Repeats a task, which returns when it is due again. The task gets the end of the interval that begins with it. */
+  async #repeat(what: Task, task: (nextMs: number) => Promise<number>): Promise<void> {
+    const { signal, everyMs } = this.#options;
     let retryMs = RETRY_MIN_MS;
     while (!signal.aborted) {
       let dueMs = performance.now() + everyMs;
       try {
-        await this.#step();
+        dueMs = await task(dueMs);
         retryMs = RETRY_MIN_MS;
       } catch (error) {
-        this.#report(error);
+        this.#report(error, what);
         dueMs = Math.min(dueMs, performance.now() + retryMs);
         retryMs = Math.min(2 * retryMs, RETRY_MAX_MS);
       }
-      const leftMs = Math.max(0, dueMs - performance.now());
-      await wait(leftMs, undefined, { signal }).catch(() => {});
+      await waitUntil(dueMs, signal);
     }
-    await Promise.all([checking, this.#copying?.catch(() => {})]);
   }
 
-  /** Runs beside the increments, because a long list would delay them. */
-  async #keepChecking(): Promise<void> {
-    const { signal, checkEveryMs, say } = this.#options;
-    for (;;) {
-      await wait(checkEveryMs, undefined, { signal }).catch(() => {});
-      if (signal.aborted) return;
+  /** Runs beside the increments, because a long list or copy would delay them. Returns when it is due again. */
+  async #copyIfNeeded(): Promise<number> {
+    const { checkEveryMs, say } = this.#options;
+    if (performance.now() >= this.#checkDueMs) {
       await this.#check().catch((error: unknown) =>
         say(`the backups were not checked: ${messageFrom(error)}`),
       );
+      this.#checkDueMs = performance.now() + checkEveryMs;
     }
+    if (this.#hasGap || performance.now() >= this.#copyDueMs) await this.#copy();
+    return Math.min(this.#copyDueMs, this.#checkDueMs);
   }
 
   /** Increments are useless without the backups before them, which a lifecycle rule of a bucket may delete. */
@@ -111,9 +129,6 @@ export class Follower {
 
   async #step(): Promise<void> {
     if (this.#last === undefined || this.#hasGap) return this.#copy();
-    if (performance.now() >= this.#copyDueMs && this.#copying === undefined) {
-      this.#copy().catch((error: unknown) => this.#report(error, "full copy"));
-    }
     const begunMs = Date.now();
     const entry = await this.#increment(this.#last);
     if (entry === undefined) return this.#copy();
@@ -205,7 +220,7 @@ export class Follower {
     state.listed([...left]);
   }
 
-  #report(error: unknown, what: "backup" | "full copy" = "backup"): void {
+  #report(error: unknown, what: Task): void {
     if (this.#options.signal.aborted) return;
     const text = messageFrom(error);
     if (what === "backup") this.#options.state.failed(text);
@@ -220,6 +235,14 @@ export class Follower {
         : `the last ${what === "backup" ? "one" : "backup"} has revision ${this.#last.revision}`;
     this.#options.say(`no ${what} (${last}): ${text}. Trying again`);
   }
+}
+
+/** Waits for a time of `performance.now()`, or until the signal is aborted. */
+async function waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
+  do {
+    const leftMs = Math.max(0, dueMs - performance.now());
+    await wait(Math.min(leftMs, TIMER_MAX_MS), undefined, { signal }).catch(() => {});
+  } while (!signal.aborted && performance.now() < dueMs);
 }
 
 /** Passes on nothing if `isNeeded` returns false for the digest of the state without keys and leases. */
