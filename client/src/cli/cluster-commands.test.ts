@@ -37,3 +37,10 @@ test("an endpoint that is another address of a member is not shown as a further 
   const run = await runCli(["--endpoints", `${member.url},${alias.url}`, "-o", "json", "status"]);
   expect(JSON.parse(run.stdout)).toMatchObject([{ endpoint: member.url }]);
 });
+
+test.each(["health", "status --only", "hash --only"])("%s fails if --endpoints is empty", async (command) => {
+  expect(await runCli(["--endpoints", "", ...command.split(" ")])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("--endpoints is empty"),
+  });
+});

@@ -95,6 +95,8 @@ async function eachStatus(
  * returns the members.
  */
 async function allEndpoints(context: CommandContext, given: boolean): Promise<string[]> {
+  // Without an endpoint, no check would fail.
+  if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
   if (given) return context.endpoints;
   try {
     const { header, members } = await context.withClient((client) =>
