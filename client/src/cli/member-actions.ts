@@ -80,6 +80,10 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       remove.add(memberFrom(await client.listMembers(), flags.replace).id);
     }
     const newcomer = await newcomerAt(flags, client, context);
+    if (remove.has(newcomer.id)) {
+      const message = `${flags.replace} can't replace itself: nothing was changed. Either it has replaced the old member already, or it still runs with its old data`;
+      throw new CliError(exitCodes.notApplied, message);
+    }
     const list = await client.listMembers();
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.size === 0) return printList(context, list);
@@ -128,7 +132,8 @@ async function newcomerAt(
   client: Client,
   context: CommandContext,
 ): Promise<Newcomer> {
-  const { peerUrl } = flags;
+  // A script with CRLF adds a carriage return, which would stay in the configuration.
+  const peerUrl = flags.peerUrl.trim();
   const identity = await atGivenPeer(askIdentity(peerUrl, peerOptions(context)));
   const admission = admissionOf(identity, await client.listMembers());
   if (admission.type === "refused") {
@@ -145,9 +150,9 @@ async function newcomerAt(
   }
   return {
     id: identity.memberId,
-    name: flags.name ?? identity.name,
+    name: flags.name?.trim() ?? identity.name,
     peerUrl,
-    clientUrl: flags.clientUrl ?? identity.clientUrl,
+    clientUrl: flags.clientUrl?.trim() ?? identity.clientUrl,
   };
 }
 

@@ -144,6 +144,19 @@ test("add --replace adds the new member and removes the old one in one joint cha
   ]);
 });
 
+test("add --replace does not remove the replica that it is to add, as when it runs twice", async () => {
+  members.push(voter(4n, "d", newcomer.url));
+  const again = await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "d");
+  expect(again).toMatchObject({ code: 4, stderr: expect.stringContaining("can't replace itself") });
+  expect(changes).toEqual([]);
+});
+
+test("add stores no line end from a script with CRLF", async () => {
+  const flags = ["--peer-url", `${newcomer.url}\r`, "--client-url", "http://e:1\r", "--name", "e\r"];
+  expect((await rstore("member", "add", ...flags)).code).toBe(0);
+  expect(members.at(-1)).toMatchObject({ name: "e", peerUrl: newcomer.url, clientUrl: "http://e:1" });
+});
+
 test("set with a URL means the replica that answers there now", async () => {
   members[2] = voter(3n, "c", newcomer.url);
   expect((await rstore("member", "set", "a", "b", newcomer.url)).code).toBe(0);
