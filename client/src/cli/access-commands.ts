@@ -155,11 +155,7 @@ function addRoles(program: Command, run: Run): void {
       "after",
       example("rstore role add app", "rstore role grant-permission app readwrite app/ --prefix"),
     )
-    .action(
-      run((calls, context, name: string) =>
-        calls.change(context, { case: "addRole", value: name }, `created role ${name}`),
-      ),
-    );
+    .action(run((calls, context, name: string) => calls.addRole(context, name)));
   role
     .command("list")
     .description("list the roles")

@@ -4,6 +4,7 @@ import type { CreateFlags } from "./backup/create-command.ts";
 import type { RecoverFlags } from "./backup/recover-command.ts";
 import type { RestoreFlags } from "./backup/restore-command.ts";
 import { type CliIo, CommandContext } from "./context.ts";
+import { valueFrom } from "./script-values.ts";
 
 const placeHelp = "a folder, a file that ends with .backup, or s3://bucket/prefix";
 
@@ -57,8 +58,8 @@ export function addBackupCommands(program: Command, io: CliIo): void {
 
 /** The pod that keeps a store's backups has their place in its environment. */
 function placeArgument({ env }: CliIo): Argument {
-  const { RSTORE_BACKUP_PLACE: known } = env;
-  return known === undefined
+  const { RSTORE_BACKUP_PLACE: known = "" } = env;
+  return known === ""
     ? new Argument("<place>", placeHelp)
     : new Argument("[place]", placeHelp).default(known);
 }
@@ -106,9 +107,20 @@ ${s3Help}
 ${example("rstore backup create /backups", "rstore backup create s3://backups/prod --follow --every 10s --keep 30d")}`,
     )
     .action(async (place: string, flags: CreateFlags, command: Command) => {
+      if (flags.follow !== true) refuseFollowOptions(command);
       const { runCreate } = await import("./backup/create-command.ts");
       await runCreate(new CommandContext(io, command), place, flags);
     });
+}
+
+/** A single backup would ignore these options. With `--keep`, the old backups would fill the disk unnoticed. */
+function refuseFollowOptions(command: Command): void {
+  for (const name of ["keep", "every", "fullEvery", "statusListen"]) {
+    if (command.getOptionValueSource(name) !== "cli") continue;
+    const flag = command.options.find((option) => option.attributeName() === name)?.long;
+    const advice = name === "keep" ? ": after a single backup, run `rstore backup delete` with --keep" : "";
+    command.error(`error: option '${flag}' needs --follow${advice}`);
+  }
 }
 
 function addRestore(program: Command, io: CliIo): void {
@@ -172,14 +184,15 @@ function withReplica(command: Command): Command {
     .option(
       "--data-dir <folder>",
       "an empty folder, on which the first replica of the new cluster then starts",
+      valueFrom,
     )
     .addOption(
       new Option("--raise-revision <n>", "how far the new revision is above the newest known one")
-        .argParser(revisionFrom)
+        .argParser(raiseFrom)
         .default(1_000_000_000n, "1000000000"),
     )
     .option("--config <file>", "the settings of the replica, for its data directory, name and URLs")
-    .option("--name <name>", "the name of the replica")
+    .option("--name <name>", "the name of the replica", valueFrom)
     .option("--peer-advertise <url>", "its URL for other members")
     .option("--client-advertise <url>", "its URL for clients");
 }
@@ -196,6 +209,13 @@ function withKey(command: Command): Command {
 function durationOption(flags: string, description: string, fallback?: string): Option {
   const option = new Option(flags, description).argParser(longDurationMsFrom);
   return fallback === undefined ? option : option.default(longDurationMsFrom(fallback), fallback);
+}
+
+/** Revisions end at 2⁵³, and the new cluster needs most of them. */
+function raiseFrom(text: string): bigint {
+  const raise = revisionFrom(text);
+  if (raise > 10n ** 15n) throw new InvalidArgumentError("Give at most 1000000000000000.");
+  return raise;
 }
 
 function addressFrom(text: string): NonNullable<CreateFlags["statusListen"]> {

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { countFrom, example } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
+import { valueFrom } from "./script-values.ts";
 
 interface CertificatesFlags {
   readonly folder: string;
@@ -10,7 +11,7 @@ interface CertificatesFlags {
 }
 
 function appended(name: string, names: readonly string[] = []): readonly string[] {
-  return [...names, name];
+  return [...names, valueFrom(name)];
 }
 
 export function addCertificatesCommand(program: Command, io: CliIo): void {
@@ -18,7 +19,7 @@ export function addCertificatesCommand(program: Command, io: CliIo): void {
     .command("certificates")
     .description("make certificates for TLS, and an authority that issues them")
     .argument("[hosts...]", "host names or addresses of replicas; each gets a certificate")
-    .option("--folder <folder>", "the folder of the files", "./certificates")
+    .option("--folder <folder>", "the folder of the files", valueFrom, "./certificates")
     .option("--client <name>", "also make a certificate that identifies a client; may be repeated", appended)
     .option(
       "--admin <name>",

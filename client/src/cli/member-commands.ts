@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { durationMsFrom, example } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
 import type { AddFlags } from "./member-actions.ts";
+import { valueFrom } from "./script-values.ts";
 
 interface WaitFlags {
   readonly wait: number;
@@ -50,7 +51,7 @@ function addAdd(member: Command, io: CliIo): void {
     )
     .requiredOption("--peer-url <url>", "the URL at which other members reach the new replica")
     .option("--client-url <url>", "the URL at which clients reach it (default: its own setting)")
-    .option("--name <name>", "its name (default: its own setting)")
+    .option("--name <name>", "its name (default: its own setting)", valueFrom)
     .addOption(
       new Option(
         "--replace <member>",

@@ -14,6 +14,7 @@ import { jsonFromKey } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
 import { readPassword } from "../read-password.ts";
+import { checkName } from "../script-values.ts";
 import { keysText, permissionFrom, type RangeFlags, rightText } from "./key-permission.ts";
 
 type Change = NonNullable<MessageInitShape<typeof ChangeAccessRequestSchema>["change"]>;
@@ -44,6 +45,13 @@ export async function showAccess(context: CommandContext): Promise<void> {
 }
 
 export async function addUser(context: CommandContext, user: string, hasPassword: boolean): Promise<void> {
+  // The message leaves out the name, because the part after the colon may be a password.
+  if (hasPassword && user.includes(":")) {
+    const message =
+      "a name with a colon needs --no-password, because a login ends the name there. For a user with a password, give only the name, and the password on standard input";
+    throw new CliError(exitCodes.usage, message);
+  }
+  checkName("the name of the user", user);
   const password = hasPassword ? await newPassword(context, user) : "";
   await change(context, { case: "addUser", value: { user, password } }, `created user ${user}`);
 }
@@ -95,6 +103,11 @@ export async function showUser(context: CommandContext, name: string): Promise<v
   await context.print(document, () => table(["role", "right", "keys"], rows));
 }
 
+export async function addRole(context: CommandContext, name: string): Promise<void> {
+  checkName("the name of the role", name);
+  await change(context, { case: "addRole", value: name }, `created role ${name}`);
+}
+
 export async function listRoles(context: CommandContext): Promise<void> {
   const { roles } = await get(context);
   const rows = roles.map(({ name, permissions }) => [name, String(permissions.length)]);
@@ -123,6 +136,11 @@ export async function grantKeys(
     flags,
   }: { readonly role: string; readonly right: string; readonly key: string; readonly flags: RangeFlags },
 ): Promise<void> {
+  // An unset variable must not change which keys the role gets.
+  if (key === "" && flags.toEnd !== true) {
+    throw new CliError(exitCodes.usage, 'the key is empty: for all keys, give "" --to-end');
+  }
+  if (flags.end === "") throw new CliError(exitCodes.usage, "--end is empty: for no end, give --to-end");
   const permission = permissionFrom(context, key, flags, right);
   const keys = keysText(permission, context.options.encoding);
   await change(
@@ -149,6 +167,8 @@ export async function setIssuer(
   issuer: string,
   { audience, keys: file }: { readonly audience: string; readonly keys: string },
 ): Promise<void> {
+  checkName("the issuer", issuer);
+  checkName("--audience", audience);
   const keys = Buffer.from(file === "-" ? await readInput(context.io) : readKeys(context, file)).toString();
   await change(
     context,

@@ -76,8 +76,8 @@ test.each([
   [["../a"], "is not a host name"],
   [["--client", "../a"], "is not 1 to 64 letters"],
   [["--admin", ""], "--admin"],
-  [["a.example", "a.example"], "is not overwritten"],
-  [["ca"], "is not overwritten"],
+  [["a.example", "a.example"], "two certificates would have the file"],
+  [["ca"], "two certificates would have the file"],
 ])("refuses %j without writing a file", async (argv, expected) => {
   expect(await make(...argv)).toMatchObject({ code: 2, stderr: expect.stringContaining(expected) });
   expect(readdirSync(folder)).toEqual([]);

@@ -8,6 +8,7 @@ import { certificateOfKey, decodePem } from "@rstore/proto/program/pem-files";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
+import { checkName } from "../script-values.ts";
 import { typedCommand } from "../typed-commands.ts";
 
 export interface CertificatesOptions {
@@ -41,6 +42,7 @@ const clientName = /^[\w.@-]{1,64}$/;
 
 /** Writes the certificates, and the authority if the folder has none. Checks everything before it writes a file. */
 export async function makeCertificates(context: CommandContext, options: CertificatesOptions): Promise<void> {
+  checkName("--folder", options.folder);
   const folder = resolve(context.io.cwd, options.folder);
   const wanted = [
     ...options.hosts.map((text) => forReplica(folder, text)),
@@ -54,9 +56,9 @@ export async function makeCertificates(context: CommandContext, options: Certifi
     throw usage("name the hosts of the replicas, such as `rstore certificates a.example`");
   const caFile = join(folder, "ca.crt");
   const files = [caFile, ...wanted.flatMap(({ certFile, keyFile }) => [certFile, keyFile])];
-  const present = files.find(
-    (file, at) => files.indexOf(file) !== at || (file !== caFile && existsSync(file)),
-  );
+  const twice = files.find((file, at) => files.indexOf(file) !== at);
+  if (twice !== undefined) throw usage(`two certificates would have the file ${twice}: give another name`);
+  const present = files.find((file) => file !== caFile && existsSync(file));
   if (present !== undefined) {
     throw usage(`${present} exists and is not overwritten: move it and its key away to get a new one`);
   }

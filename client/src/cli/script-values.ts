@@ -1,0 +1,19 @@
+import { InvalidArgumentError } from "commander";
+import { CliError, exitCodes } from "./exit-codes.ts";
+
+/** Parses the value of an option. In `--name $EMPTY --learner`, the parser would take `--learner` for the name. */
+export function valueFrom(text: string): string {
+  if (text.startsWith("--")) throw new InvalidArgumentError("The value is missing before this option.");
+  return text;
+}
+
+/**
+ * Refuses a name or a path that a script gives by mistake. An unset variable is empty, and an empty path would mean the
+ * current folder. A script with CRLF adds an invisible character, which would make another folder or user.
+ */
+export function checkName(what: string, text: string): void {
+  if (text === "") throw new CliError(exitCodes.usage, `${what} is empty`);
+  if (text === text.trim()) return;
+  const message = `${what} ${JSON.stringify(text)} begins or ends with white space: remove it`;
+  throw new CliError(exitCodes.usage, message);
+}
