@@ -33,12 +33,18 @@ it("accepts base64 and both spellings of field names, and omits default values",
 it.each([
   ["kv/put", { key: "cGxhaW4=", value: "hello world" }, "value"],
   ["kv/put", { key: "cGxhaW4=", value: "env=prod" }, "value"],
+  ["kv/put", { key: "cGxhaW4=", value: "password=" }, "value"],
+  ["kv/put", { key: "/app/db_host", value: "MQ==" }, "key"],
   ["kv/txn", { success: [{ requestPut: { key: "cGxhaW4=", value: "a\tb" } }] }, "value"],
   ["kv/deleterange", { key: "cGxhaW4=", range_end: "the end" }, "range_end"],
 ])("refuses text that is not base64, and names the field (%s %j)", async (path, body, field) => {
   const message = expect.stringContaining(`"${field}" is not base64`);
   expect(await post(path, body)).toMatchObject({ status: 400, message });
   expect(await post("kv/range", { key: "cGxhaW4=" })).not.toHaveProperty("kvs");
+});
+
+it.each(["a+b/", "a-b_", "YQ", "YWI", "YWI=", ""])("accepts %j as base64", async (value) => {
+  expect(await post("kv/put", { key: "Zm9ybXM=", value })).toMatchObject({ status: 200 });
 });
 
 it("accepts the line breaks that the program base64 prints", async () => {
