@@ -133,3 +133,8 @@ it("serves its memory use as a metric for `etcdctl check datascale`", async () =
   expect(answer.headers.get("content-type")).toMatch(/^text\/plain/);
   expect(await answer.text()).toMatch(/^process_resident_memory_bytes \d+$/m);
 });
+
+it("answers /version with the three fields of etcd 3.6", async () => {
+  const answer = await fetch(`${etcd.baseUrl}/version`);
+  expect(await answer.json()).toEqual({ etcdserver: "3.6.14", etcdcluster: "3.6.0", storage: "3.6.0" });
+});

@@ -75,6 +75,12 @@ const paths: readonly (readonly [Method, ...string[]])[] = [
   [Election.method.resign, "election/resign"],
 ];
 
+const versions = {
+  etcdserver: ETCD_VERSION,
+  etcdcluster: ETCD_STORAGE_VERSION,
+  storage: ETCD_STORAGE_VERSION,
+};
+
 type Answerer = (request: NodeRequest, response: NodeResponse) => void;
 
 /**
@@ -88,7 +94,7 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
     for (const path of own) posts.set(`/v3/${path}`, answer);
   }
   const gets = new Map<string, (query: URLSearchParams) => PlainAnswer>([
-    ["/version", () => jsonAnswer(200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION })],
+    ["/version", () => jsonAnswer(200, versions)],
     ...createProbes(parts),
     ["/metrics", memoryAnswer],
   ]);
