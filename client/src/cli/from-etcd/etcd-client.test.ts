@@ -25,6 +25,8 @@ class Member {
   token: string | undefined;
   /** The error for other tokens. */
   refusal = new ConnectError("etcdserver: invalid auth token", Code.Unauthenticated);
+  /** The errors of the next ranges. */
+  readonly failures: ConnectError[] = [];
   logins = 0;
   clusterId = 0xan;
 
@@ -46,16 +48,24 @@ class Member {
 
   #range(token: string | null): object {
     if ((token ?? undefined) !== this.token) throw this.refusal;
+    if (this.failures.length > 0) throw this.failures.shift();
     return { header: { clusterId: this.clusterId } };
   }
 }
 
-/** Returns a function that reads from the endpoints. */
-function readerOf(endpoints: string, options: Partial<EtcdOptions> = {}): () => Promise<unknown> {
+function clientOf(endpoints: string, options: Partial<EtcdOptions> = {}): EtcdClient {
   const none = { cacert: undefined, cert: undefined, key: undefined, user: undefined };
   const client = new EtcdClient({ ...none, endpoints, timeoutMs: 3_000, ...options });
   onTestFinished(() => client.close());
-  return () => client.call((call) => client.kv.range({}, call));
+  return client;
+}
+
+const readFrom = (client: EtcdClient): Promise<unknown> => client.call((call) => client.kv.range({}, call));
+
+/** Returns a function that reads from the endpoints. */
+function readerOf(endpoints: string, options: Partial<EtcdOptions> = {}): () => Promise<unknown> {
+  const client = clientOf(endpoints, options);
+  return () => readFrom(client);
 }
 
 test.each([
@@ -68,6 +78,34 @@ test.each([
 test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %s)", async (user) => {
   const endpoints = [await listen(createTcpServer()), await new Member().start()];
   await expect(readerOf(endpoints.join(), { user })()).resolves.toBeDefined();
+});
+
+test.each([
+  ["etcdserver: rpc not supported for learner", Code.FailedPrecondition],
+  ["connect EHOSTUNREACH", Code.Internal],
+])('the first read continues at the next endpoint after "%s"', async (message, code) => {
+  const first = new Member();
+  first.failures.push(new ConnectError(message, code));
+  await expect(readerOf([await first.start(), await new Member().start()].join())()).resolves.toBeDefined();
+});
+
+test.each([
+  ["Stream closed with error code NGHTTP2_INTERNAL_ERROR", Code.Internal],
+  ["context canceled", Code.Unknown],
+])('a read is retried after a proxy reports "%s"', async (message, code) => {
+  const member = new Member();
+  const read = readerOf(await member.start());
+  await read();
+  member.failures.push(new ConnectError(message, code));
+  await expect(read()).resolves.toBeDefined();
+});
+
+test("the error for a connection that breaks names TLS only if etcd has never answered", async () => {
+  const client = clientOf(await new Member().start());
+  const broken = new ConnectError("http/2 stream closed with error code CANCEL (0x8)", Code.Canceled);
+  await expect(client.recover(broken, 0)).rejects.toThrow("with https://");
+  await readFrom(client);
+  await expect(client.recover(broken, 0)).rejects.toThrow(/\(0x8\)$/);
 });
 
 test("calls that fail together continue at the next endpoint", async () => {

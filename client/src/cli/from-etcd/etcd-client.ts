@@ -140,12 +140,27 @@ export class EtcdClient {
       throw new AnswerTooLargeError(rawMessage);
     const needsLogin =
       this.#user !== undefined && (code === Code.Unauthenticated || staleLogin.test(rawMessage));
-    if (!needsLogin && !passing.has(code)) throw refused(failed, thrown);
-    if (performance.now() + retryMs > endMs) throw refused(failed, thrown);
+    if (!needsLogin && !this.#isPassing(thrown)) throw this.#refused(failed, thrown);
+    if (performance.now() + retryMs > endMs) throw this.#refused(failed, thrown);
     this.#token = undefined;
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
     if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
     await pause(retryMs);
+  }
+
+  /** Whether a retry may solve the error. */
+  #isPassing(error: ConnectError): boolean {
+    if (passing.has(error.code) || ofOneMember.test(problemOf(error))) return true;
+    // A proxy reports a lost etcd by these codes. Before the first answer they mean a wrong port or certificate.
+    return this.#hasAnswered && (error.code === Code.Internal || error.code === Code.Unknown);
+  }
+
+  #refused({ url }: Member, error: ConnectError): CliError {
+    const reason = problemOf(error);
+    const hints = this.#hasAnswered ? advice : [...advice, ...addressAdvice];
+    const hint = hints.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
+    const code = this.#isPassing(error) ? exitCodes.unavailable : exitCodes.error;
+    return new CliError(code, `etcd at ${url}: ${reason}${hint}`);
   }
 
   /** One watch stream at the current endpoint. It does not reconnect. */
@@ -198,13 +213,6 @@ export class EtcdClient {
   }
 }
 
-function refused({ url }: Member, error: ConnectError): CliError {
-  const reason = problemOf(error);
-  const hint = advice.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
-  const isAway = passing.has(error.code);
-  return new CliError(isAway ? exitCodes.unavailable : exitCodes.error, `etcd at ${url}: ${reason}${hint}`);
-}
-
 /** Says why a call failed, in the words of etcd or for a failed connection in those of the command line. */
 export function problemOf(thrown: unknown): string {
   const { cause, rawMessage } = ConnectError.from(thrown);
@@ -212,11 +220,17 @@ export function problemOf(thrown: unknown): string {
 }
 
 /** What to do, by the reason. */
-const advice: readonly (readonly [RegExp, string])[] = [
+type Advice = readonly (readonly [RegExp, string])[];
+
+const advice: Advice = [
   [/user name is empty/, ": give a user of the etcd by --etcd-user"],
   [/permission denied$/, ": import only keys that this user may read, by --prefix"],
   [/trusted authority/, ": name the file of its authority by --etcd-cacert"],
   [/from its clients/, ": give one by --etcd-cert and --etcd-key"],
+];
+
+/** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
+const addressAdvice: Advice = [
   [/stream closed|connection was closed/, ": if it expects TLS, give its address with https://"],
   [/before secure TLS connection/, ": if it does not use TLS, give its address with http://"],
   [/^Protocol error$/, ": give the port for its clients, usually 2379"],
@@ -225,7 +239,10 @@ const advice: readonly (readonly [RegExp, string])[] = [
 /** A JWT becomes invalid at each change of users or roles, and access control can be enabled at any time. */
 const staleLogin = /revision (of auth store|in header) is old|user name is empty/;
 
-/** Errors that a retry may solve. */
+/** Errors that another member may not have, although their codes are not `passing`. */
+const ofOneMember = /not supported for learner|E(HOST|NET)UNREACH/;
+
+/** Codes of errors that a retry may solve. */
 const passing: ReadonlySet<Code> = new Set([
   Code.Unavailable,
   Code.DeadlineExceeded,

@@ -50,12 +50,14 @@ export class EtcdSession {
     this.#session = session;
     let isAnswered = true;
     const pings = setInterval(() => {
-      if (!isAnswered) session.destroy(new ConnectError("no answer to a ping", Code.Unavailable));
+      if (!isAnswered) session.destroy(new ConnectError("the connection is silent", Code.Unavailable));
       isAnswered = false;
-      if (!session.destroyed) session.ping(() => (isAnswered = true));
+      // Node.js cancels a ping while it connects, so a connect or a TLS handshake that hangs is ended, too.
+      if (!session.destroyed) session.ping((error) => (isAnswered = error === null));
     }, pingEveryMs).unref();
     return new Promise((resolve, reject) => {
       session.once("connect", () => {
+        isAnswered = true;
         session.setLocalWindowSize(2 * windowBytes);
         resolve(session);
       });

@@ -6,13 +6,13 @@ const reportEveryMs = 10_000;
 
 /** Returns a function that prints how far a follower is behind. It prints only news, at most once in an interval. */
 export function followReporter(follower: Follower, print: (text: string) => void): () => void {
-  let reported = { atMs: 0, revision: 0n };
+  let reported = { atMs: 0, revision: 0n, hadProblem: false };
   return () => {
     const nowMs = performance.now();
     const { newest, behind, changes, problem } = follower;
-    const hasNews = problem !== undefined || newest > reported.revision || behind > 0n;
+    const hasNews = problem !== undefined || reported.hadProblem || newest > reported.revision || behind > 0n;
     if (!hasNews || nowMs - reported.atMs <= reportEveryMs) return;
-    reported = { atMs: nowMs, revision: newest };
+    reported = { atMs: nowMs, revision: newest, hadProblem: problem !== undefined };
     print(
       problem === undefined
         ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`

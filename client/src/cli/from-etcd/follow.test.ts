@@ -1,33 +1,72 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { Event_EventType } from "@rstore/proto/etcd/kv";
-import { expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { PutWindow } from "../copy/put-window.ts";
 import { CompactedError } from "./etcd-client.ts";
 import type { EtcdRange } from "./etcd-range.ts";
 import { Follower } from "./follow.ts";
 import type { Change } from "./mirror.ts";
 
+/** Gets the requests of a watch, and the number of the watch, from 1. */
+type Watch = (requests: AsyncIterable<unknown>, attempt: number) => AsyncGenerator<object>;
+
+/** An etcd whose client retries an unavailable watch until its deadline. */
+function etcdWith(watch: Watch, reads: object = {}): EtcdRange {
+  let attempts = 0;
+  const client = {
+    watch: (requests: AsyncIterable<unknown>) => watch(requests, ++attempts),
+    async recover(error: unknown, endMs: number): Promise<void> {
+      if (ConnectError.from(error).code !== Code.Unavailable || performance.now() > endMs) throw error;
+    },
+  };
+  return { client, bounds: {}, name: (kv: object) => kv, ...reads } as unknown as EtcdRange;
+}
+
+/** An etcd at a revision, whose watch is created and then silent, as behind etcd's gRPC proxy. */
+function silentEtcd(
+  revision: bigint,
+  changes: () => AsyncGenerator<object> = async function* () {},
+): EtcdRange {
+  const watch: Watch = async function* (requests) {
+    yield createdAt(revision);
+    for await (const _ of requests);
+    throw new ConnectError("This operation was aborted", Code.Canceled);
+  };
+  return etcdWith(watch, { revision: async () => revision, changes });
+}
+
+const progressAt = (revision: bigint): object => ({ header: { revision }, events: [] });
+const createdAt = (revision: bigint): object => ({ ...progressAt(revision), created: true });
+const refusedConnection = new ConnectError("connect ECONNREFUSED", Code.Unavailable);
+
+function putAt(revision: bigint): object {
+  const kv = { key: Buffer.from("k"), value: Buffer.from("v"), lease: 0n, modRevision: revision };
+  return { header: { revision }, events: [{ type: Event_EventType.PUT, kv }] };
+}
+
+function followerOf(range: EtcdRange, revision: bigint, put = async (): Promise<void> => {}): Follower {
+  return new Follower(range, new PutWindow<Change>(put), revision);
+}
+
+function runUntil(follower: Follower, revision?: bigint): Promise<void> {
+  return follower.run(
+    () => revision,
+    () => false,
+  );
+}
+
 test("a follower that compaction ends has no put under way, which could replace a newer value", async () => {
   const order: string[] = [];
   const held = Promise.withResolvers<void>();
-  const window = new PutWindow<Change>(async () => {
+  const range = etcdWith(async function* () {
+    yield putAt(3n);
+    yield { canceled: true, compactRevision: 5n, cancelReason: "compacted" };
+  });
+  const follower = followerOf(range, 2n, async () => {
     await held.promise;
     order.push("put");
   });
-  const [key, value] = [Buffer.from("k"), Buffer.from("v")];
-  const client = {
-    async *watch() {
-      yield { events: [{ type: Event_EventType.PUT, kv: { key, value, lease: 0n, modRevision: 3n } }] };
-      yield { canceled: true, compactRevision: 5n, cancelReason: "compacted" };
-    },
-    recover: (error: unknown) => Promise.reject(error),
-  };
-  const range = { client, bounds: {}, name: (kv: object) => kv } as unknown as EtcdRange;
-  const run = new Follower(range, window, 2n).run(
-    () => undefined,
-    () => false,
-  );
-  const ended = run.catch((error: unknown) => {
+  const ended = runUntil(follower).catch((error: unknown) => {
     order.push("end");
     return error;
   });
@@ -37,18 +76,11 @@ test("a follower that compaction ends has no put under way, which could replace 
 });
 
 test("a follower says why etcd does not answer, until it answers again", async () => {
-  const key = Buffer.from("k");
-  let attempts = 0;
-  const client = {
-    async *watch() {
-      if (++attempts === 1) throw new ConnectError("connect ECONNREFUSED", Code.Unavailable);
-      yield { created: true, header: { revision: 3n }, events: [] };
-      yield { events: [{ type: Event_EventType.DELETE, kv: { key, value: key, modRevision: 4n } }] };
-    },
-    recover: (error: unknown) => (attempts === 1 ? Promise.resolve() : Promise.reject(error)),
-  };
-  const range = { client, bounds: {}, name: (kv: object) => kv } as unknown as EtcdRange;
-  const follower = new Follower(range, new PutWindow<Change>(async () => {}), 2n);
+  const range = etcdWith(async function* (_, attempt) {
+    if (attempt === 1) throw refusedConnection;
+    yield* [createdAt(3n), putAt(4n)];
+  });
+  const follower = followerOf(range, 2n);
   const problems = new Set<string | undefined>();
   await follower.run(
     () => 4n,
@@ -61,24 +93,57 @@ test("a follower says why etcd does not answer, until it answers again", async (
   expect(follower.problem).toBeUndefined();
 });
 
-/** An etcd at a revision, whose watch is created and then silent, as behind etcd's gRPC proxy. */
-function silentEtcd(
-  revision: bigint,
-  changes: () => AsyncGenerator<object> = async function* () {},
-): EtcdRange {
-  const client = {
-    async *watch(requests: AsyncIterable<unknown>) {
-      yield { created: true, header: { revision }, events: [] };
-      for await (const _ of requests);
-      throw new ConnectError("This operation was aborted", Code.Canceled);
-    },
-    recover: (error: unknown) => Promise.reject(error),
-  };
-  return { client, bounds: {}, revision: async () => revision, changes } as unknown as EtcdRange;
-}
+describe("the minute in which a follower reconnects", () => {
+  function useFakeClock(): void {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+  }
 
-const followerOf = (range: EtcdRange, revision: bigint) =>
-  new Follower(range, new PutWindow<Change>(async () => {}), revision);
+  test("begins at each failure, also if etcd was quiet for an hour", async () => {
+    useFakeClock();
+    const range = etcdWith(async function* (_, attempt) {
+      yield createdAt(2n);
+      vi.advanceTimersByTime(3_600_000);
+      if (attempt < 3) throw refusedConnection;
+      yield putAt(3n);
+    });
+    await expect(runUntil(followerOf(range, 2n), 3n)).resolves.toBeUndefined();
+  });
+
+  test("ends if etcd refuses every watch", async () => {
+    useFakeClock();
+    const range = etcdWith(async function* (_, attempt) {
+      if (attempt > 10) throw new Error("too many attempts");
+      vi.advanceTimersByTime(10_000);
+      yield { ...createdAt(2n), canceled: true, compactRevision: 0n, cancelReason: "permission denied" };
+    });
+    await expect(runUntil(followerOf(range, 2n))).rejects.toThrow("permission denied");
+  });
+});
+
+test("a progress answer of a broken watch does not count, since an old etcd sends it too early", async () => {
+  const range = etcdWith(async function* (_, attempt) {
+    yield createdAt(3n);
+    yield attempt === 1 ? progressAt(3n) : putAt(3n);
+  });
+  const follower = followerOf(range, 2n);
+  await runUntil(follower, 3n);
+  expect(follower.changes).toBe(1);
+});
+
+test("a follower that writes one change is one revision behind, also after revisions of other keys", async () => {
+  const held = Promise.withResolvers<void>();
+  const range = etcdWith(async function* () {
+    yield* [createdAt(900n), progressAt(999n), progressAt(999n), putAt(1_000n)];
+  });
+  const follower = followerOf(range, 900n, () => held.promise);
+  const run = runUntil(follower, 1_000n);
+  await vi.waitUntil(() => follower.received === 1_000n);
+  expect(follower.behind).toBe(1n);
+  held.resolve();
+  await run;
+  expect(follower.behind).toBe(0n);
+});
 
 test("without progress answers, a follower ends when the last revisions changed none of its keys", async () => {
   let reads = 0;
@@ -86,10 +151,7 @@ test("without progress answers, a follower ends when the last revisions changed 
     if (++reads === 1) yield { key: Buffer.from("not received yet") };
   });
   const follower = followerOf(range, 2n);
-  await follower.run(
-    () => 9n,
-    () => false,
-  );
+  await runUntil(follower, 9n);
   expect({ reads, problem: follower.problem }).toEqual({ reads: 2, problem: undefined });
 });
 
@@ -97,27 +159,18 @@ test("without progress answers, a follower reports that its revision is compacte
   const range = silentEtcd(9n, () => {
     throw new CompactedError();
   });
-  const run = followerOf(range, 2n).run(
-    () => 9n,
-    () => false,
-  );
+  const run = runUntil(followerOf(range, 2n), 9n);
   await expect(run).rejects.toBeInstanceOf(CompactedError);
 });
 
 test("a follower ends when a write fails, also if etcd changes nothing more", async () => {
   const window = new PutWindow<Change>(() => Promise.reject(new Error("the store is full")));
   await window.add(3, { key: Buffer.from("k"), value: Buffer.from("v"), lease: 0n, isDeleted: false });
-  const run = new Follower(silentEtcd(3n), window, 3n).run(
-    () => undefined,
-    () => false,
-  );
+  const run = runUntil(new Follower(silentEtcd(3n), window, 3n));
   await expect(run).rejects.toThrow("the store is full");
 });
 
 test("a follower ends when etcd has gone back to an earlier revision", async () => {
-  const run = followerOf(silentEtcd(2n), 40n).run(
-    () => undefined,
-    () => false,
-  );
+  const run = runUntil(followerOf(silentEtcd(2n), 40n));
   await expect(run).rejects.toThrow("went back from revision 40 to 2");
 });

@@ -14,7 +14,7 @@ import type { Change } from "./mirror.ts";
 const progressEveryMs = 250;
 /** A watch that has not advanced for this long may get no answers to its progress requests. */
 const stalledMs = 2_000;
-/** Reconnects are tried for this long. */
+/** Reconnects are tried for this long after a failure. A quiet etcd may send nothing for hours before it. */
 const patienceMs = 60_000;
 
 type WatchRequest = MessageInitShape<typeof WatchRequestSchema>;
@@ -28,6 +28,8 @@ export class Follower {
   readonly #window: PutWindow<Change>;
   /** All changes up to this revision were received. */
   #received: bigint;
+  /** The value of `#received` when the window was last found idle. */
+  #written: bigint;
   #newest: bigint;
   /**
    * Revision of the last message if it answered a progress request: all changes up to it were sent. Before 3.4.25 and
@@ -41,6 +43,7 @@ export class Follower {
     this.#range = range;
     this.#window = window;
     this.#received = revision;
+    this.#written = revision;
     this.#newest = revision;
   }
 
@@ -56,8 +59,8 @@ export class Follower {
 
   /** Number of revisions that rstore lacks. */
   get behind(): bigint {
-    const done = this.#window.isIdle ? this.#received : BigInt(Math.max(0, this.#window.doneLine));
-    return this.#newest - done;
+    if (this.#window.isIdle) return this.#newest - this.#received;
+    return this.#newest - BigInt(Math.max(Number(this.#written), this.#window.doneLine));
   }
 
   /** Why etcd does not answer at the moment. */
@@ -107,22 +110,25 @@ export class Follower {
 
   async #follow(until: () => bigint | undefined, isOver: () => boolean): Promise<void> {
     const isDone = () => isOver() || this.#received >= (until() ?? this.#received + 1n);
-    for (let heardMs = performance.now(); !isDone(); ) {
+    let failedMs: number | undefined;
+    while (!isDone()) {
       const ending = new AbortController();
       try {
         const requests = this.#requests(ending, isDone);
         for await (const response of this.#range.client.watch(requests, ending.signal)) {
-          heardMs = performance.now();
-          this.#problem = undefined;
           await this.#take(response, until());
+          failedMs = undefined;
+          this.#problem = undefined;
           if (isDone()) break;
         }
         if (!isDone()) throw new ConnectError("the watch has ended", Code.Unavailable);
       } catch (error) {
         if (!ending.signal.aborted) this.#problem = problemOf(error);
-        if (!isDone()) await this.#range.client.recover(error, heardMs + patienceMs);
+        failedMs ??= performance.now();
+        if (!isDone()) await this.#range.client.recover(error, failedMs + patienceMs);
       } finally {
         ending.abort();
+        this.#announced = 0n;
       }
     }
   }
@@ -154,6 +160,7 @@ export class Follower {
     const revision = header?.revision ?? 0n;
     if (created && revision < this.#received) await this.#checkHistory();
     if (revision > this.#newest) this.#newest = revision;
+    if (this.#window.isIdle) this.#written = this.#received;
     for (const { kv, isDeleted } of newestOfEach(events, until)) {
       this.#changes++;
       await this.#window.add(Number(kv.modRevision), { ...this.#range.name(kv), isDeleted });
