@@ -168,8 +168,6 @@ describe("a cluster of three", () => {
     // The reader of its output ends, as journald does when it restarts. The backups must go on.
     follow.child.stdout.destroy();
     await reached((await client.put("first", "1")).revision);
-    // Without a terminal, as under nohup, a logout must not end the backups either.
-    follow.child.kill("SIGHUP");
     const leader = await cluster().leader();
     await leader.kill();
     const { revision } = await client.put("second", "2", { timeoutMs: 30_000 });

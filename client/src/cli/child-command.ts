@@ -4,6 +4,7 @@ import { isatty } from "node:tty";
 import type { CliIo } from "./context.ts";
 import { Descendants } from "./descendants.ts";
 import { CliError } from "./exit-codes.ts";
+import { isUnderNohup } from "./nohup.ts";
 
 /** Exit codes as shells use them. */
 const notFoundCode = 127;
@@ -89,13 +90,17 @@ export function codeOfSignal(signal: NodeJS.Signals): number {
   return signalBaseCode + constants.signals[signal];
 }
 
-/** Sends signals to the listener instead of ending this process, until the returned function is called. */
+/**
+ * Sends signals to the listener instead of ending this process, until the returned function is called. Under `nohup`,
+ * SIGHUP stays ignored.
+ */
 export function takeSignals(
   listener: (signal: NodeJS.Signals) => void,
   signals: readonly NodeJS.Signals[] = passed,
 ): () => void {
-  for (const signal of signals) process.on(signal, listener);
+  const taken = signals.filter((signal) => signal !== "SIGHUP" || !isUnderNohup);
+  for (const signal of taken) process.on(signal, listener);
   return () => {
-    for (const signal of signals) process.off(signal, listener);
+    for (const signal of taken) process.off(signal, listener);
   };
 }

@@ -1,4 +1,5 @@
 import { exactArguments } from "./exact-arguments.ts";
+import { isUnderNohup } from "./nohup.ts";
 import { podVariables } from "./pod-access.ts";
 import { run } from "./program.ts";
 
@@ -15,6 +16,8 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 });
 // If standard error is closed, errors can't be reported.
 process.stderr.on("error", () => {});
+
+if (isUnderNohup) process.on("SIGHUP", () => {});
 
 // A parent that forks this process keeps a channel open. The channel closes when the parent ends, for whatever reason.
 if (process.channel !== undefined) {

@@ -56,13 +56,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
     await refuseUnencrypted(target, await listed(target));
   }
   const ending = new AbortController();
-  const releaseSignals = takeSignals(
-    (signal) => {
-      // nohup ignores SIGHUP, but Node.js resets that at its start. So it is ignored here if no output is a terminal.
-      if (signal !== "SIGHUP" || io.stdout.isTTY === true || io.stderr.isTTY === true) ending.abort();
-    },
-    ["SIGINT", "SIGTERM", "SIGHUP"],
-  );
+  const releaseSignals = takeSignals(() => ending.abort(), ["SIGINT", "SIGTERM", "SIGHUP"]);
   const progress = new ByteProgress(io, "backing up");
   const options: Omit<CreateOptions, "after"> = {
     key: readEncryptionKey(io, flags.encryptionKeyFile),

@@ -7,6 +7,7 @@ import {
   writingInto,
 } from "@rstore/operator/local";
 import { makeFolder } from "@rstore/proto/program/make-folder";
+import { takeSignals } from "../child-command.ts";
 import type { CliIo } from "../context.ts";
 import { replicaLauncher } from "../replica-launcher.ts";
 import { EventPrinter } from "./event-printer.ts";
@@ -71,8 +72,7 @@ async function runUntilSignal(
       store.kill();
     }
   };
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  for (const signal of signals) process.on(signal, onSignal);
+  const releaseSignals = takeSignals(onSignal, ["SIGINT", "SIGTERM", "SIGHUP"]);
   try {
     store.start(end.reject);
     await end.promise;
@@ -81,6 +81,6 @@ async function runUntilSignal(
     store.kill();
     throw error;
   } finally {
-    for (const signal of signals) process.off(signal, onSignal);
+    releaseSignals();
   }
 }
