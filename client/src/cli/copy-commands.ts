@@ -40,7 +40,7 @@ ${example("rstore export keys.jsonl", "kubectl exec example-0 -- rstore export >
       const { encoding } = context.options;
       const { exportKeys } = await import("./copy/export.ts");
       await exportKeys(context, {
-        file: file === "-" ? undefined : file,
+        file: file === "-" || file === "/dev/stdout" ? undefined : file,
         resume: flags.resume ?? false,
         prefix: flags.prefix === undefined ? undefined : decodeArgument(flags.prefix, encoding),
         revision: flags.revision,

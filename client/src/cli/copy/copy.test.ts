@@ -96,6 +96,11 @@ describe("export and import", () => {
     expect((await rstore(from, ["export", file, "--resume"])).stderr).toContain("is complete already");
   });
 
+  test("/dev/stdout means standard output", async () => {
+    await fill(from);
+    expect(await rstore(from, ["export", "/dev/stdout"])).toEqual(await rstore(from, ["export"]));
+  });
+
   test("an export to a device or a folder is refused without the advice to resume it", async () => {
     for (const argv of [["/dev/null"], ["/dev/null", "--resume"], [folder]]) {
       expect(await rstore(from, ["export", ...argv])).toMatchObject({
