@@ -25,8 +25,8 @@ interface RangeScan {
   /** The length of the prefix that is removed from each key. */
   readonly cut: number;
   readonly signal: AbortSignal | undefined;
-  /** Receives the revision of the read before the first key. */
-  readonly onRead?: (revision: bigint) => void;
+  /** Receives the revision and the cluster of the read before the first key. */
+  readonly onRead?: (revision: bigint, clusterId: bigint) => void;
 }
 
 /** After a failure the read continues after the last key, at the same revision. */
@@ -46,7 +46,7 @@ export function scanRange(
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
     for await (const response of answers(calls, endpoint, range, given)) {
       heard();
-      onRead?.(response.revision);
+      onRead?.(response.revision, response.header?.clusterId ?? 0n);
       range.revision = response.revision;
       for (const wire of response.keyValues) {
         yield keyValueFrom(wire, cut);
@@ -58,7 +58,7 @@ export function scanRange(
   });
 }
 
-type Answer = Pick<RangeResponse, "keyValues" | "revision">;
+type Answer = Pick<RangeResponse, "header" | "keyValues" | "revision">;
 
 async function* answers(
   calls: Calls,

@@ -112,6 +112,19 @@ test("a watch ends with the reason compacted if another cluster answers after a 
   expect(clusterIds).toEqual([]);
 });
 
+test("a watch ends with the reason compacted if its state came from another cluster", async () => {
+  const fake = await replica({
+    watch: async function* ({ watches: [target] }) {
+      yield { header: fake.header(), response: { case: "started", value: { id: target!.id } } };
+      yield { response: { case: "progress", value: { revision: 9n } } };
+    },
+  });
+  const changes = clientOf([fake]).watch({ key: "a" }, { current: true }).changes();
+  await changes.next();
+  fake.clusterId++;
+  expect(await failure(changes.next())).toMatchObject({ reason: "compacted", facts: { subject: "cluster" } });
+});
+
 test("a watch can be used by only one loop", async () => {
   const { client } = await watched([[{ revision: 5n, keys: "a" }]]);
   const watch = client.watch({ key: "a" });

@@ -142,7 +142,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const state = scanRange(this.#calls, range, {
       cut: this.#scope.prefix.length,
       signal: this.#options.signal,
-      onRead: (at) => {
+      onRead: (at, clusterId) => {
+        this.#expectCluster(clusterId);
         revision = at;
         this.#position.next = at + 1n;
         this.#started.resolve(at + 1n);
