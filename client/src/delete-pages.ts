@@ -1,6 +1,7 @@
-import { bytesFrom, keyAfter, prefixEnd } from "./bytes.ts";
+import { keyAfter, prefixEnd } from "./bytes.ts";
 import { flagField, invalidField } from "./call-fields.ts";
 import { RstoreError } from "./errors.ts";
+import { ownBytes } from "./key-scope.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
 import type { BytesLike, DeletePagesOptions, DeleteResult, KeyTarget, KeyValue } from "./types.ts";
@@ -60,7 +61,7 @@ function rangeOf({ prefix, key, rangeEnd, toEnd }: KeyTarget): { first: Uint8Arr
 }
 
 function filledBytes(value: BytesLike, field: string): Uint8Array {
-  const bytes = bytesFrom(value, field);
+  const bytes = ownBytes(value, field);
   if (bytes.length === 0) throw invalidField(field, "must not be empty");
   return bytes;
 }

@@ -1,11 +1,11 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { bytesFrom, jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
+import { jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
 import { invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { deletePages } from "./delete-pages.ts";
 import { RstoreError } from "./errors.ts";
-import type { KeyScope } from "./key-scope.ts";
+import { type KeyScope, ownBytes } from "./key-scope.ts";
 import { checkNames, checkRangeNames, checkWriteNames } from "./known-names.ts";
 import type { Lease } from "./leases.ts";
 import {
@@ -150,9 +150,9 @@ export class Keyspace {
     checkRangeNames(options);
     const { prefix, pageSize, limit, ...rest } = options;
     if (prefix !== undefined) rangeRequest(this.#scope, options);
-    const start = bytesFrom(prefix ?? rest.key ?? "");
+    const start = ownBytes(prefix ?? rest.key ?? "", "key");
     let key = start;
-    let rangeEnd = prefix === undefined ? bytesFrom(rest.rangeEnd ?? "") : prefixEnd(start);
+    let rangeEnd = prefix === undefined ? ownBytes(rest.rangeEnd ?? "", "rangeEnd") : prefixEnd(start);
     let revision = rest.revision;
     let reached = rest.minRevision;
     let left = Number(limit ?? 0);

@@ -16,7 +16,7 @@ import {
   Consistency as WireConsistency,
   type KeyValue as WireKeyValue,
 } from "@rstore/proto/rstore/v1/kv";
-import { bytesFrom, prefixEnd } from "./bytes.ts";
+import { prefixEnd } from "./bytes.ts";
 import { countField, flagField, invalidField, revisionField } from "./call-fields.ts";
 import { type KeyScope, ownBytes } from "./key-scope.ts";
 import type {
@@ -133,10 +133,10 @@ export function rangeRequest(scope: KeyScope, options: RangeOptions): RangeReque
     throw invalidField("prefix", "is not allowed together with key or rangeEnd");
   }
   const { prefix, key, rangeEnd } = scope.range(options);
-  const first = prefix === undefined ? bytesFrom(key ?? "", "key") : bytesFrom(prefix, "prefix");
+  const first = prefix === undefined ? ownBytes(key ?? "", "key") : ownBytes(prefix, "prefix");
   return create(RangeRequestSchema, {
     key: first,
-    rangeEnd: bytesFrom(rangeEnd ?? "", "rangeEnd"),
+    rangeEnd: ownBytes(rangeEnd ?? "", "rangeEnd"),
     prefix: prefix !== undefined && first.length > 0,
     limit: countField(options.limit ?? 0, "limit"),
     reverse: flagField(options.reverse, "reverse"),

@@ -37,12 +37,12 @@ export class Transaction {
   /** The value, including this transaction's own writes; undefined if the key does not exist. */
   async get(key: BytesLike, options?: never): Promise<Uint8Array | undefined> {
     refuseOptions(options, "tx.get", "it reads one key, at the revision of the transaction");
-    const id = mapKeyFrom(ownBytes(key, "key"));
-    const written = this.#writes.get(id);
+    const own = ownBytes(key, "key");
+    const written = this.#writes.get(mapKeyFrom(own));
     if (written?.type === "put") return ownBytes(written.value ?? "", "value");
     if (written !== undefined) return undefined;
-    const { keyValue } = await this.#read((at) => this.#store.get(key, { ...this.#options, ...at }));
-    this.#remember(key, keyValue);
+    const { keyValue } = await this.#read((at) => this.#store.get(own, { ...this.#options, ...at }));
+    this.#remember(own, keyValue);
     return keyValue?.value;
   }
 
@@ -62,13 +62,14 @@ export class Transaction {
    */
   async list(prefix: BytesLike, options?: never): Promise<readonly KeyValue[]> {
     refuseOptions(options, "tx.list", "it reads all keys with the prefix, in ascending order");
+    const own = ownBytes(prefix, "prefix");
     const { keyValues, more, revision } = await this.#read((at) =>
-      this.#store.range({ prefix, ...this.#options, ...at }),
+      this.#store.range({ prefix: own, ...this.#options, ...at }),
     );
     if (more) throw invalidField("prefix", "has more keys than a transaction can compare");
     for (const keyValue of keyValues) this.#remember(keyValue.key, keyValue);
     // A key that was created since the read has a later revision.
-    this.#ofPrefixes.push({ prefix: ownBytes(prefix, "prefix"), modRevision: revision + 1n, is: "<" });
+    this.#ofPrefixes.push({ prefix: own, modRevision: revision + 1n, is: "<" });
     return keyValues;
   }
 

@@ -2,6 +2,7 @@ import { idText, textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { refuseOptions } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
+import { ownBytes } from "../key-scope.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
@@ -59,12 +60,13 @@ export class Queue {
         `push takes at most ${pushMax} jobs at once; nothing was sent`,
       );
     }
+    const jobs = values.map((value) => ownBytes(value, "value"));
     // Pushes at the same time get the same number, and differ in the random part. A counter would make them conflict.
     const number = (await this.#lastNumber()) + 1;
     const [random] = crypto.getRandomValues(new BigUint64Array(1));
     const start = `job/${String(number).padStart(digits, "0")}-${idText(random!)}`;
     await this.#store.txn({
-      success: values.map((value, at) => ({
+      success: jobs.map((value, at) => ({
         type: "put" as const,
         key: `${start}-${String(at).padStart(2, "0")}`,
         value,

@@ -1,0 +1,67 @@
+import { expect, test } from "vitest";
+import { type Client, Queue, textFrom } from "./index.ts";
+import type { Keyspace } from "./keyspace.ts";
+import { clientOf, replica } from "./testing/client-harness.ts";
+import type { KeyValue, Txn } from "./types.ts";
+
+const keys = ["a", "b", "c"];
+
+/** Starts a call for each key, all with the same buffer. */
+function withOneBuffer<T>(call: (buffer: Buffer) => Promise<T>): Promise<T[]> {
+  const buffer = Buffer.alloc(1);
+  return Promise.all(keys.map((key) => call(buffer.fill(key))));
+}
+
+/** A client that is not connected yet, so that its calls wait. */
+async function newClient(): Promise<Client> {
+  const fake = await replica();
+  fake.store.deleteMaxKeys = 1;
+  await clientOf([fake]).batch(keys.map((key) => ({ type: "put", key, value: key })));
+  return clientOf([fake]);
+}
+
+function textsOf(keyValues: readonly KeyValue[]): string {
+  return keyValues.map(({ value }) => textFrom(value)).join();
+}
+
+test("each job of a queue has the bytes that its buffer had at the push", async () => {
+  const jobs: string[] = [];
+  const txn = async ({ success = [] }: Txn) => {
+    for (const job of success) if (job.type === "put") jobs.push(textFrom(job.value as Uint8Array));
+  };
+  const store = { prefix: () => store, watch() {}, rangePages: () => [], txn } as unknown as Keyspace;
+  const queue = new Queue(store, "mail");
+  await withOneBuffer((value) => queue.push(value));
+  expect(jobs).toEqual(keys);
+});
+
+test("a transaction reads the keys that the buffer had at each call", async () => {
+  const client = await newClient();
+  expect(await client.transact((tx) => withOneBuffer((key) => tx.getText(key)))).toEqual(keys);
+  const lists = await client.transact((tx) => withOneBuffer((prefix) => tx.list(prefix)));
+  expect(lists.map(textsOf)).toEqual(keys);
+});
+
+test("a scan reads the prefix that the buffer had at the call", async () => {
+  const client = await newClient();
+  const firsts = await withOneBuffer((prefix) => client.scan({ prefix }).next());
+  expect(firsts.map(({ value }) => value && textFrom(value.key))).toEqual(keys);
+});
+
+test("a read in pages keeps the end that the buffer had at the first page", async () => {
+  const client = await newClient();
+  const rangeEnd = Buffer.from("c");
+  const read: KeyValue[] = [];
+  for await (const { keyValues } of client.rangePages({ key: "a", rangeEnd, pageSize: 1 })) {
+    read.push(...keyValues);
+    rangeEnd.fill("z");
+  }
+  expect(textsOf(read)).toBe("a,b");
+});
+
+test("a delete in pages keeps the end that the buffer had at the first page", async () => {
+  const client = await newClient();
+  const rangeEnd = Buffer.from("c");
+  for await (const _step of client.deletePages({ key: "a", rangeEnd })) rangeEnd.fill("z");
+  expect(textsOf((await client.range()).keyValues)).toBe("c");
+});
