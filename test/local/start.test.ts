@@ -101,6 +101,10 @@ describe("rstore local up", { timeout: 180_000 }, () => {
       timeoutMs: patienceMs,
     });
     expect((await folder().client().get("kept")).keyValue).toBeDefined();
+    // The reader of the output ends, as `tee` does at Ctrl-C. The command must still complete its stop.
+    second.child.stdout!.destroy();
+    expect(await second.end()).toBe(0);
+    expect(existsSync(join(folder().data, "run.json"))).toBe(false);
   });
 
   it("a second start in the same folder, changed ports, and a used port give advice", async () => {

@@ -26,6 +26,8 @@ const sameSignalMs = 500;
 
 /** Runs a cluster on this machine until a signal stops it. Resolves when all replicas have ended. */
 export async function up(options: UpOptions, io: CliIo): Promise<void> {
+  // The output is only a log. The store must go on when its reader ends, or the disk of the log is full.
+  io.outliveOutput?.();
   const folder = storeFolder(io.cwd, options.data);
   await writingInto(folder, () => makeFolder(folder));
   const output = new LocalOutput(io);
