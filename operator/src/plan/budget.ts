@@ -42,8 +42,13 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
     .sort((a, b) => a - b);
   const isMarked = budget !== undefined && sameMarks(view, voters, budget.voters);
   if (budget?.minAvailable === minAvailable && isMarked) return [];
-  const reason = `evictions must leave ${minAvailable} of the voters in slots ${voters.join(", ")}`;
-  return [{ kind: "setBudget", minAvailable, voters, reason }];
+  return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
+}
+
+/** The number can exceed the marked voters, because it also counts voters that have lost their slots. */
+function budgetReason({ minAvailable, voters }: Budget): string {
+  if (minAvailable > voters.length) return "no voter may be evicted for now";
+  return `evictions must leave ${minAvailable} of the voters in slots ${voters.join(", ")}`;
 }
 
 /**

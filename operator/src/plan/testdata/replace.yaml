@@ -276,7 +276,7 @@ given:
     - { says: member c }
 steps:
   - "restartSlot 1 pod-1 force # the node of the process is gone"
-  - "setBudget 4 of 0 1 2 # evictions must leave 4 of the voters in slots 0, 1, 2"
+  - "setBudget 4 of 0 1 2 # no voter may be evicted for now"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True ChangingMembers: a change of members is being committed"

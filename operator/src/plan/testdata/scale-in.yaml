@@ -238,7 +238,7 @@ given:
     - { says: silent 9, replica: none }
 steps:
   - "startSlot 1 # the slot had a member"
-  - "setBudget 2 of 0 # evictions must leave 2 of the voters in slots 0"
+  - "setBudget 2 of 0 # no voter may be evicted for now"
 conditions:
   Progressing: "True ChangingMembers: a change of members is being committed"
 ---
@@ -274,7 +274,7 @@ given:
     - { says: member b }
     - { says: member c }
 steps:
-  - "setBudget 3 of 1 2 # evictions must leave 3 of the voters in slots 1, 2"
+  - "setBudget 3 of 1 2 # no voter may be evicted for now"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True ReplacementManual: the disks of a (slot 0) are lost. Nothing is done about it, since spec.replacement.mode is Manual; the scale-in to 1 replica waits until enough of the remaining members are alive and caught up (missing: a (slot 0))"
@@ -339,7 +339,7 @@ given:
     - { says: member b }
     - { says: silent 9, replica: none }
 steps:
-  - "setBudget 3 of 0 1 # evictions must leave 3 of the voters in slots 0, 1"
+  - "setBudget 3 of 0 1 # no voter may be evicted for now"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True MembersNotReady: not alive or not caught up: store-0"

@@ -177,7 +177,7 @@ given:
   configuration: { voters: a b c }
   budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
 steps:
-  - "setBudget 4 of 0 1 2 # evictions must leave 4 of the voters in slots 0, 1, 2"
+  - "setBudget 4 of 0 1 2 # no voter may be evicted for now"
   - "changeMembership @10 voters a b c # the latched change is no longer wanted or possible: a new configuration index makes a late request fail"
 conditions:
   Progressing: "True ChangeMembership: as latched"
