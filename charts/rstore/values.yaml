@@ -3,16 +3,17 @@ watchNamespaces: []
 
 image:
   repository: rstore-operator
-  # The chart's appVersion when empty.
+  # The chart's appVersion when empty. A digest may follow: 0.2.0@sha256:…
   tag: ""
   pullPolicy: IfNotPresent
 
 # Image of the replicas, for stores that don't name one themselves.
 replicaImage:
   repository: rstore-replica
-  # The chart's appVersion when empty.
+  # The chart's appVersion when empty. A digest may follow: 0.2.0@sha256:…
   tag: ""
 
+# For the operator's image. Stores name their own, in spec.imagePullSecrets.
 imagePullSecrets: []
 
 crds:

@@ -59,6 +59,14 @@ describe("the rendered chart", () => {
     expect(spec!.containers![0]).toMatchObject({ resources });
   });
 
+  it("accepts tags with a digest for both images", async () => {
+    const tag = `0.2.0@sha256:${"0f".repeat(32)}`;
+    const objects = await render("one", { image: { tag }, replicaImage: { tag } });
+    expect(named(objects, "Deployment", "rstore").spec!.template!.spec.containers).toMatchObject([
+      { image: `rstore-operator:${tag}`, args: expect.arrayContaining([`--replica-version=${tag}`]) },
+    ]);
+  });
+
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {
     const contextsWith = async (values: object) => {
       const objects = await render("one", values);
