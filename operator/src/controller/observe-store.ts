@@ -53,7 +53,7 @@ export async function observeStore(
   const status = new StatusWriter(client, resource, (field) => {
     memory.droppedField = field;
   });
-  const image = resolvedImage(of.spec, status.current.image, images);
+  const image = resolvedImage(of.spec, status.current, images);
   const objects = read ?? (await readStoreObjects(client, of, resource));
   const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
   const acting = { client, nowMs: plannedMs, assertMayAct };

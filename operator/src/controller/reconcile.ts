@@ -165,7 +165,7 @@ export class Reconciler {
 
   #nextStatus(planned: Plan, observed: Observed): StatusChange {
     const { store, objects, status, input, version: running, lostFields } = observed;
-    const image = resolvedImage(store.spec, status.current.image, this.#parts.images);
+    const image = resolvedImage(store.spec, status.current, this.#parts.images);
     const volumeSize = smallestVolumeSize(objects) ?? status.current.volumeSize;
     const next = statusFrom(input, planned, status.current);
     // `backup` is written together with `lastObservedTime`, at most once a minute.

@@ -224,7 +224,7 @@ const degraded = {
   PodImagePull: {
     meaning: "The image that the message names can't be pulled.",
     action:
-      "Check `spec.image`, `spec.version` and `spec.imagePullSecrets`, or whether the image is on the node.",
+      "Check `spec.image`, `spec.version`, `spec.imagePullSecrets` and the chart's `replicaImage`, or whether the image is on the node. See [Images](../guide/install.md#images).",
   },
   PodCrashLoop: {
     meaning:
