@@ -27,6 +27,11 @@ function pod(state: State, added: { deleting?: boolean; lastState?: State; start
 
 const ended = (exitCode: number): State => ({ terminated: { exitCode } });
 
+function withoutSandbox({ status, ...rest }: V1Pod): V1Pod {
+  const conditions = [{ type: "PodReadyToStartContainers", status: "False" }];
+  return { ...rest, status: { ...status, conditions } };
+}
+
 describe("why a replica does not run", () => {
   it.each<[what: string, pod: V1Pod, waiting: string | undefined]>([
     ["it runs", pod({ running: {} }), undefined],
@@ -36,6 +41,7 @@ describe("why a replica does not run", () => {
     ["it waits before it is started again", pod({ waiting: { reason: "CrashLoopBackOff" } }), "CrashLoop"],
     ["it was told to end and did", pod(ended(0)), "Starting"],
     ["its pod is deleted and it was killed", pod(ended(137), { deleting: true }), "Starting"],
+    ["its node restarted, and the pod is not set up again yet", withoutSandbox(pod(ended(137))), "Starting"],
     ["there is no such image", pod({ waiting: { reason: "ErrImagePull" } }), "ImagePull"],
   ])("%s", (_, observed, waiting) => {
     expect(replicaFromPod(observed).waiting).toBe(waiting);

@@ -44,18 +44,23 @@ export function unreadySince(pod: V1Pod): number | undefined {
 }
 
 function waitingReason(pod: V1Pod): WaitingReason | undefined {
-  const scheduled = pod.status?.conditions?.find(({ type }) => type === "PodScheduled");
-  if (scheduled?.status === "False") return "Unschedulable";
+  if (isFalse(pod, "PodScheduled")) return "Unschedulable";
   const container = replicaStatus(pod);
   // The startup probe has not succeeded yet: the replica recovers its disk.
   if (container?.state?.running !== undefined) return container.started === false ? "Starting" : undefined;
   const reason = container?.state?.waiting?.reason;
   if (reason !== undefined && reason in waitingReasons) return waitingReasons[reason];
+  // After a restart of the node, the container stays terminated until volumes and network are set up again.
+  if (isFalse(pod, "PodReadyToStartContainers")) return "Starting";
   // A container that was told to end has not crashed.
   const ended = container?.state?.terminated;
   const isCrash =
     ended !== undefined && ended.exitCode !== 0 && pod.metadata?.deletionTimestamp === undefined;
   return isCrash ? "CrashLoop" : "Starting";
+}
+
+function isFalse({ status }: V1Pod, condition: string): boolean {
+  return status?.conditions?.find(({ type }) => type === condition)?.status === "False";
 }
 
 /** Why a restart does not help; undefined: it may. */
