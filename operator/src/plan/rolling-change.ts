@@ -26,9 +26,12 @@ export function planIdleRestarts(view: View): Outcome {
   const steps: Step[] = [];
   for (const slot of orderedSlots(view)) {
     const { replica } = slot;
-    if (replica === undefined || !isDue(view.input, replica) || !servesNothing(view, slot)) continue;
-    if (isLastOfMajority(view, slot)) continue;
-    const reason = "the process has an old template and serves nothing";
+    if (replica === undefined || !servesNothing(view, slot) || isLastOfMajority(view, slot)) continue;
+    const isOld = isDue(view.input, replica);
+    if (!isOld && !hasFinishedRestore(view.input, slot)) continue;
+    const reason = isOld
+      ? "the process has an old template and serves nothing"
+      : "the process serves nothing, and its restore is no longer needed";
     steps.push({ kind: "restartSlot", slot: slot.index, replicaUid: replica.uid, how: "delete", reason });
   }
   const unmade = orderedSlots(view).filter((slot) => isUnmade(view, slot));
@@ -42,6 +45,15 @@ export function planIdleRestarts(view: View): Outcome {
           unmade.map(({ index }) => index),
         )}`;
   return { steps: [...template, ...steps], findings: [progress("Rolling", message)] };
+}
+
+/**
+ * Whether a silent process was made for a restore that has ended. Each of its starts still needs the Secret and the volume of
+ * the backup, which may be gone.
+ */
+function hasFinishedRestore({ status }: PlanInput, { replica, report }: Slot): boolean {
+  const hasEnded = status.clusterId !== undefined && status.recovery?.startedTime === undefined;
+  return hasEnded && replica?.restores !== undefined && report.kind === "silent";
 }
 
 /**

@@ -123,3 +123,24 @@ conditions:
   Available: "False PodStuck: the cluster is not bootstrapped yet: the process of slot 0 has not started for ten minutes: secret keys not found"
   Progressing: "True Restoring: the backup is being restored in slot 0: Starting: secret keys not found"
   Degraded: "True PodStuck: the process of slot 0 has not started for ten minutes: secret keys not found"
+---
+title: "a process that still needs the Secret of a finished restore, and can't start, is replaced"
+given:
+  spec: { replicas: 3, restores: true }
+  status: { restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  configuration: { voters: a b c, leader: b, dead: a }
+  slots: [ { says: silent 90, replica: Starting, restores: true, warning: "secret keys not found" }, { says: member b }, { says: member c } ]
+steps:
+  - "restartSlot 0 pod-0 delete # the process serves nothing, and its restore is no longer needed"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the process of slot 0 is starting"
+  Degraded: "True Rolling: not alive or not caught up: store-0"
+---
+title: "a process that has restored a backup is left alone while it serves"
+given:
+  spec: { replicas: 3, restores: true }
+  status: { restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  configuration: { voters: a b c }
+  slots: [ { says: member a, restores: true }, { says: member b }, { says: member c } ]
+steps: []
