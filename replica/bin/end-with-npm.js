@@ -13,10 +13,19 @@ export function endWithNpm() {
   const parent = process.ppid;
   const npm = npmAbove(parent, script);
   if (npm === undefined) return;
+  let hasHungUp = false;
+  // npm ends at SIGHUP even under `nohup`. The program decides whether it ends too.
+  process.once("SIGHUP", () => {
+    hasHungUp = true;
+    if (process.listenerCount("SIGHUP") === 0) process.kill(process.pid, "SIGHUP");
+  });
   const timer = setInterval(() => {
     if (process.ppid === parent && (npm === parent || parentOf(parent) === npm)) return;
     clearInterval(timer);
-    process.kill(process.pid, "SIGTERM");
+    // Signals that have arrived are handled before an immediate, but after a timer.
+    setImmediate(() => {
+      if (!hasHungUp) process.kill(process.pid, "SIGTERM");
+    });
   }, pollMs);
   timer.unref();
 }

@@ -16,7 +16,7 @@ test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   ["nohup RSTORE export", "SIGTERM"],
   ["RSTORE lock a > log 2>&1", "SIGHUP"],
   ["setsid --wait RSTORE lock a < /dev/null > log 2>&1", "SIGHUP"],
-  ["npm_lifecycle_script=rstore nohup RSTORE lock a", "SIGHUP"],
+  ["npm_lifecycle_script=rstore RSTORE export", "SIGHUP"],
 ] as const)("in a terminal, `%s` gets SIGHUP, and ends by %s", async (line, signal) => {
   const cwd = mkdtempSync(join(tmpdir(), "rstore-nohup-"));
   // Accepts connections and never answers.

@@ -5,15 +5,9 @@ import { isatty } from "node:tty";
  * Whether this process must outlive its terminal. `nohup` makes a process ignore SIGHUP, but Node.js resets that at its
  * start. So `nohup` is recognized by its other effects: the process has a terminal, no standard stream leads there, and
  * messages go to a file. A service has no terminal, and its SIGHUP may ask a command under a lock to reload.
- *
- * npm ends at SIGHUP even under `nohup`, and the launcher then sends SIGTERM. `import --follow` would take that for the
- * request to finish, and report success.
  */
 export const isUnderNohup: boolean =
-  process.env.npm_lifecycle_script === undefined &&
-  ![0, 1, 2].some((fd) => isatty(fd)) &&
-  !isPipe(2) &&
-  hasControllingTerminal();
+  ![0, 1, 2].some((fd) => isatty(fd)) && !isPipe(2) && hasControllingTerminal();
 
 /** Node.js gives its child processes sockets as pipes. */
 function isPipe(fd: number): boolean {
