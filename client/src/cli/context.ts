@@ -210,7 +210,7 @@ function checked(flags: string, check: () => unknown): void {
 
 /** Variables from a Secret that was made of a file end with a line feed. No password does: it is typed, or one line. */
 function withoutLineEnd(text = ""): string {
-  return text.replace(/\r?\n$/, "");
+  return text.replace(/\r?\n?$/, "");
 }
 
 /** After this time without input, the user sees that the command is waiting for standard input. */

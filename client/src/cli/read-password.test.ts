@@ -29,6 +29,7 @@ it.each(["add", "passwd"])(
 it.each([
   ["a line feed from a Secret", "alice", "secret\n"],
   ["a line end after a user with a password", "alice:secret\r\n", ""],
+  ["the carriage return of a script with CRLF", "alice:secret\r", ""],
 ])("%s does not belong to the password", async (_what, user, password) => {
   const replica = await new FakeReplica().start();
   onTestFinished(() => replica.stop());
