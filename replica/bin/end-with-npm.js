@@ -14,13 +14,16 @@ export function endWithNpm() {
   const npm = npmAbove(parent, script);
   if (npm === undefined) return;
   let hasHungUp = false;
-  // npm ends at SIGHUP even under `nohup`. The program decides whether it ends too.
-  process.once("SIGHUP", () => {
-    hasHungUp = true;
-    if (process.listenerCount("SIGHUP") === 0) process.kill(process.pid, "SIGHUP");
-  });
+  // npm ends with its terminal even under `nohup`. The program decides whether it ends too.
+  // A service has no terminal, and its SIGHUP may ask a command under a lock to reload.
+  if (statOf(process.pid)?.hasTerminal) {
+    process.once("SIGHUP", () => {
+      hasHungUp = true;
+      if (process.listenerCount("SIGHUP") === 0) process.kill(process.pid, "SIGHUP");
+    });
+  }
   const timer = setInterval(() => {
-    if (process.ppid === parent && (npm === parent || parentOf(parent) === npm)) return;
+    if (process.ppid === parent && (npm === parent || statOf(parent)?.parent === npm)) return;
     clearInterval(timer);
     // Signals that have arrived are handled before an immediate, but after a timer.
     setImmediate(() => {
@@ -41,18 +44,19 @@ function npmAbove(parent, script) {
   try {
     const [program, flag, ...words] = readFileSync(`/proc/${parent}/cmdline`, "utf8").split("\0");
     if (/^npm( |$)/.test(program)) return parent;
-    return flag === "-c" && words.join(" ").includes(script) ? parentOf(parent) : undefined;
+    return flag === "-c" && words.join(" ").includes(script) ? statOf(parent)?.parent : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** @param {number} pid */
-function parentOf(pid) {
+function statOf(pid) {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The second field is a name in brackets, which may contain any characters.
-    return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
+    const [_state, parent, _group, _session, terminal] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    return { parent: Number(parent), hasTerminal: terminal !== "0" };
   } catch {
     return undefined;
   }
