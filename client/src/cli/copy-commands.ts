@@ -4,6 +4,8 @@ import { type CliIo, CommandContext } from "./context.ts";
 import { decodeArgument, withEncoding } from "./encoding.ts";
 import { addFromEtcdOptions, type FromEtcdFlags, maybeImportFromEtcd } from "./from-etcd-options.ts";
 
+const standardOutputNames = ["-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"];
+
 interface ExportFlags {
   readonly prefix?: string;
   readonly revision?: bigint;
@@ -40,7 +42,7 @@ ${example("rstore export keys.jsonl", "kubectl exec example-0 -- rstore export >
       const { encoding } = context.options;
       const { exportKeys } = await import("./copy/export.ts");
       await exportKeys(context, {
-        file: file === "-" || file === "/dev/stdout" ? undefined : file,
+        file: file === undefined || standardOutputNames.includes(file) ? undefined : file,
         resume: flags.resume ?? false,
         prefix: flags.prefix === undefined ? undefined : decodeArgument(flags.prefix, encoding),
         revision: flags.revision,

@@ -96,9 +96,9 @@ describe("export and import", () => {
     expect((await rstore(from, ["export", file, "--resume"])).stderr).toContain("is complete already");
   });
 
-  test("/dev/stdout means standard output", async () => {
+  test.each(["/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"])("%s means standard output", async (name) => {
     await fill(from);
-    expect(await rstore(from, ["export", "/dev/stdout"])).toEqual(await rstore(from, ["export"]));
+    expect(await rstore(from, ["export", name])).toEqual(await rstore(from, ["export"]));
   });
 
   test("an export to a device or a folder is refused without the advice to resume it", async () => {
