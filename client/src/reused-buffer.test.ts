@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Client, Queue, textFrom } from "./index.ts";
+import { type Client, PrefixCache, Queue, textFrom } from "./index.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { clientOf, replica } from "./testing/client-harness.ts";
 import type { KeyValue, Txn } from "./types.ts";
@@ -64,4 +64,18 @@ test("a delete in pages keeps the end that the buffer had at the first page", as
   const rangeEnd = Buffer.from("c");
   for await (const _step of client.deletePages({ key: "a", rangeEnd })) rangeEnd.fill("z");
   expect(textsOf((await client.range()).keyValues)).toBe("c");
+});
+
+test("each cache keeps the listener that its options had at the call", async () => {
+  const fake = await replica({ watch: async function* () {} });
+  const client = clientOf([fake]);
+  await client.batch(keys.map((key) => ({ type: "put", key, value: key })));
+  const heard: string[] = [];
+  const options: { onChange?: () => void } = {};
+  const opening = keys.map((key) => {
+    options.onChange = () => heard.push(key);
+    return PrefixCache.open(client.prefix(key), options);
+  });
+  for (const cache of await Promise.all(opening)) cache.close();
+  expect(heard.toSorted()).toEqual(keys);
 });

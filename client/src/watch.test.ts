@@ -125,6 +125,15 @@ test("a watch ends with the reason compacted if its state came from another clus
   expect(await failure(changes.next())).toMatchObject({ reason: "compacted", facts: { subject: "cluster" } });
 });
 
+test("a watch keeps the options that it was created with, also on a new stream", async () => {
+  const { requests, client } = await watched([[], [{ revision: 5n, keys: "a" }]]);
+  const options: { only: "puts" | "deletes" } = { only: "puts" };
+  const watch = client.watch({ key: "a" }, options);
+  options.only = "deletes";
+  await watch.changes().next();
+  expect(requests.map(({ watches }) => watches[0]!.noPuts)).toEqual([false, false]);
+});
+
 test("a watch can be used by only one loop", async () => {
   const { client } = await watched([[{ revision: 5n, keys: "a" }]]);
   const watch = client.watch({ key: "a" });

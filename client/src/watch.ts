@@ -53,7 +53,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#calls = calls;
     this.#scope = scope;
     this.#target = scope.target(target);
-    this.#options = options;
+    this.#options = { ...options };
     if (flagField(options.current, "current") && startRevision !== undefined) {
       throw invalidField("current", "is not allowed together with startRevision");
     }

@@ -33,7 +33,7 @@ export class PrefixCache {
 
   private constructor(store: Keyspace, options: CacheOptions) {
     this.#store = store;
-    this.#options = options;
+    this.#options = { ...options };
   }
 
   /** Resolves when the cache contains all keys. */

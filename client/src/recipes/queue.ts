@@ -83,9 +83,10 @@ export class Queue {
    * Waits for a job and runs the task with it. The job is removed when the task returns. If the task throws, another
    * worker can take the job immediately. An outage does not end the wait; `signal` does.
    */
-  async take<T>(task: (job: Job) => Promise<T> | T, options: TurnOptions = {}): Promise<T> {
+  async take<T>(task: (job: Job) => Promise<T> | T, given: TurnOptions = {}): Promise<T> {
     taskField(task);
-    checkNames(options, "the options of take");
+    checkNames(given, "the options of take");
+    const options = { ...given };
     for (;;) {
       let hasJob = false;
       const run = (job: Job) => {
