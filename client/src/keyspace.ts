@@ -18,6 +18,7 @@ import {
   rangeRequest,
   rangeResult,
 } from "./operations.ts";
+import { SameCluster } from "./same-cluster.ts";
 import { scan } from "./scan.ts";
 import { type Transaction, transact } from "./transact.ts";
 import { txnOperation, txnResult } from "./txn.ts";
@@ -158,6 +159,7 @@ export class Keyspace {
     let left = Number(limit ?? 0);
     if (Number.isNaN(left)) throw invalidField("limit", `must be a number, not ${nameOf(limit)}`);
     if (left === 0) left = Number.POSITIVE_INFINITY;
+    const cluster = new SameCluster("read");
     while (left > 0) {
       const count = Math.min(left, Number(pageSize ?? Number.POSITIVE_INFINITY));
       const page = await this.range({
@@ -169,6 +171,7 @@ export class Keyspace {
         // Another member may answer, which has not reached the revision of the first page yet.
         ...(reached !== undefined && { minRevision: reached }),
       });
+      cluster.expect(page.header.clusterId);
       yield page;
       const last = page.keyValues.at(-1);
       if (!page.more || last === undefined) return;

@@ -8,6 +8,7 @@ import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, rangeRequest } from "./operations.ts";
 import { resume } from "./resume.ts";
+import { SameCluster } from "./same-cluster.ts";
 import type { KeyValue, ScanOptions } from "./types.ts";
 
 /** Reads all keys of a range at one revision. */
@@ -18,22 +19,24 @@ export function scan(
 ): AsyncGenerator<KeyValue, void, undefined> {
   checkNames(options, "the options of scan");
   const { signal, ...range } = options;
-  return scanRange(calls, rangeRequest(scope, range), { cut: scope.prefix.length, signal });
+  const cluster = new SameCluster("read");
+  return scanRange(calls, rangeRequest(scope, range), { cut: scope.prefix.length, signal, cluster });
 }
 
 interface RangeScan {
   /** The length of the prefix that is removed from each key. */
   readonly cut: number;
   readonly signal: AbortSignal | undefined;
-  /** Receives the revision and the cluster of the read before the first key. */
-  readonly onRead?: (revision: bigint, clusterId: bigint) => void;
+  readonly cluster: SameCluster;
+  /** Receives the revision of the read before the first key. */
+  readonly onRead?: (revision: bigint) => void;
 }
 
 /** After a failure the read continues after the last key, at the same revision. */
 export function scanRange(
   calls: Calls,
   range: RangeRequest,
-  { cut, signal, onRead }: RangeScan,
+  { cut, signal, cluster, onRead }: RangeScan,
 ): AsyncGenerator<KeyValue, void, undefined> {
   if (range.prefix) {
     // A range with an end can continue after any key.
@@ -46,7 +49,8 @@ export function scanRange(
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
     for await (const response of answers(calls, endpoint, range, given)) {
       heard();
-      onRead?.(response.revision, response.header?.clusterId ?? 0n);
+      cluster.expect(response.header?.clusterId ?? 0n);
+      onRead?.(response.revision);
       range.revision = response.revision;
       for (const wire of response.keyValues) {
         yield keyValueFrom(wire, cut);

@@ -8,7 +8,7 @@ import {
   type Event as WireEvent,
 } from "@rstore/proto/rstore/v1/watch";
 import { AttemptError, attemptErrorFromAnswer } from "./attempt-error.ts";
-import { idText, keyAfter } from "./bytes.ts";
+import { keyAfter } from "./bytes.ts";
 import { flagField, invalidField, revisionField } from "./call-fields.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
@@ -18,6 +18,7 @@ import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, maybeKeyValue } from "./operations.ts";
 import { resume } from "./resume.ts";
+import { SameCluster } from "./same-cluster.ts";
 import { scanRange } from "./scan.ts";
 import type { KeyTarget, KeyValue, WatchChanges, WatchEvent, WatchOptions } from "./types.ts";
 import { withinSilence } from "./within-silence.ts";
@@ -42,8 +43,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #first: Promise<IteratorResult<WatchChanges, void>> | undefined;
   #isLooped = false;
   #revision: bigint;
-  /** The cluster in which the watch has started; 0n before that. */
-  #clusterId = 0n;
+  /** In another cluster, the watch would miss all changes until that cluster reaches its position. */
+  readonly #cluster = new SameCluster("watch");
 
   /** @internal Made by {@link Keyspace.watch}. */
   constructor(calls: Calls, scope: KeyScope, target: KeyTarget, options: WatchOptions) {
@@ -142,8 +143,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const state = scanRange(this.#calls, range, {
       cut: this.#scope.prefix.length,
       signal: this.#options.signal,
-      onRead: (at, clusterId) => {
-        this.#expectCluster(clusterId);
+      cluster: this.#cluster,
+      onRead: (at) => {
         revision = at;
         this.#position.next = at + 1n;
         this.#started.resolve(at + 1n);
@@ -178,7 +179,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
       heard();
       switch (response.case) {
         case "started":
-          this.#expectCluster(header?.clusterId ?? 0n);
+          this.#cluster.expect(header?.clusterId ?? 0n);
           if (position.next === 0n) {
             position.next = response.value.startRevision;
             this.#revision = position.next - 1n;
@@ -200,14 +201,6 @@ export class Watch implements AsyncIterable<WatchEvent> {
       }
     }
     throw new AttemptError("unavailable", `${endpoint.url} ended the watch`, { applied: "no" });
-  }
-
-  /** The revisions of another cluster are unrelated. The watch would miss all changes until that cluster reaches its position. */
-  #expectCluster(found: bigint): void {
-    if (this.#clusterId === 0n) this.#clusterId = found;
-    if (found === this.#clusterId) return;
-    const message = `the watch began in cluster ${idText(this.#clusterId)}, and now cluster ${idText(found)} answers, which has another history: read the keys again, and start a new watch`;
-    throw new RstoreError("compacted", message, { facts: { subject: "cluster" } });
   }
 
   #changesOf({ revision, partial }: WatchEvents, events: readonly WireEvent[]): WatchChanges {

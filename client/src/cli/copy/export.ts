@@ -144,7 +144,7 @@ function interrupted(error: unknown, file: string | undefined, count: number): u
   if (!(error instanceof RstoreError)) return error;
   const isOver = error.reason === "compacted";
   const advice = isOver
-    ? "Its revision was compacted in the meantime: start a new export"
+    ? "Its revision is no longer available: start a new export"
     : file === undefined
       ? "The output is incomplete"
       : canResume(file)
