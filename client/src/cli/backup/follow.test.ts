@@ -290,6 +290,29 @@ it("the state shows that full copies fail while increments succeed", async () =>
   await eventually(() => expect(state.report.problem).toBeUndefined());
 });
 
+it("the state shows no problem when a missing volume is back and increments continue", async () => {
+  const source = new Source();
+  const target = new MemoryTarget();
+  target.lostRevision = 5;
+  target.room = -1;
+  const { state } = await follow(source, 3_600_000, Date.now(), { target });
+  await eventually(() => expect(state.report.problem).toBe("the disk is full"));
+  target.lostRevision = 0;
+  await eventually(() => expect(target.names).toEqual(["5-10"]));
+  await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
+});
+
+it("increments and full copies that fail for different reasons are each reported once", async () => {
+  const source = new Source();
+  const target = new MemoryTarget();
+  source.isCutOff = true;
+  target.room = -1;
+  const { said } = await follow(source, 3_600_000, 0, { target });
+  await eventually(() => expect(source.copiesBegun).toBeGreaterThan(10));
+  await eventually(() => expect(said.join()).toContain("no backup"));
+  expect(said).toHaveLength(2);
+});
+
 it("the state shows a second cluster while backups succeed (B3)", async () => {
   const { state } = await follow(new Source(), 3_600_000);
   state.clusterProblem = "different clusters";

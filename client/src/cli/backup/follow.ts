@@ -58,7 +58,8 @@ export class Follower {
   #hasGap = false;
   /** The state without keys and leases in the last backup. */
   #digest = "";
-  #reported = { kind: "", atMs: Number.NEGATIVE_INFINITY };
+  /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
+  readonly #reportedMs = new Map<string, number>();
 
   constructor(client: Client, target: BackupTarget, options: FollowOptions) {
     this.#client = client;
@@ -151,7 +152,6 @@ export class Follower {
     const dueMs = performance.now() + fullEveryMs;
     const options = { ...this.#options, after: undefined };
     const copy = await createBackup(this.#client, this.#target, options).catch(async (error: unknown) => {
-      state.copyFailed(messageFrom(error));
       // The target may be full of backups that are no longer kept. Only the first error is reported.
       await this.#tidy().catch(() => {});
       throw error;
@@ -223,12 +223,17 @@ export class Follower {
   #report(error: unknown, what: Task): void {
     if (this.#options.signal.aborted) return;
     const text = messageFrom(error);
+    // A full copy in place of an increment counts as a backup, so the next increment clears its failure.
     if (what === "backup") this.#options.state.failed(text);
+    else this.#options.state.copyFailed(text);
     const nowMs = performance.now();
+    for (const [kind, atMs] of this.#reportedMs) {
+      if (nowMs - atMs >= REPORT_EVERY_MS) this.#reportedMs.delete(kind);
+    }
     // The names of files have numbers that differ in each attempt.
     const kind = text.replace(/\d+/g, "");
-    if (kind === this.#reported.kind && nowMs - this.#reported.atMs < REPORT_EVERY_MS) return;
-    this.#reported = { kind, atMs: nowMs };
+    if (this.#reportedMs.has(kind)) return;
+    this.#reportedMs.set(kind, nowMs);
     const last =
       this.#last === undefined
         ? "there is none yet"
