@@ -73,6 +73,10 @@ describe("the plan of a restore", () => {
     expect(() => planRestore([], "/b")).toThrow("/b has no backup");
   });
 
+  it.each(["s3://b/prod/one.backup", "s3://b/snapshot.db"])("says that %s is taken for a prefix", (place) => {
+    expect(() => planRestore([], place)).toThrow(`there is no backup below the prefix ${place}/`);
+  });
+
   it("ends with the newest backup of its revision, whose users and roles count", () => {
     const later = { ...entry("20-20"), name: "later", timeMs: 21 * 60_000 };
     const newest = { ...entry("20-20"), name: "newest", timeMs: 22 * 60_000 };

@@ -62,6 +62,11 @@ export function newestReached(entries: readonly BackupEntry[], place: string): r
 /** Chooses the backups for a revision. Throws a BackupError that names what is missing. */
 export function planRestore(entries: readonly BackupEntry[], place: string, goal: Goal = {}): RestorePlan {
   const own = backupsOf(entries, goal.clusterId);
+  if (entries.length === 0 && /^s3:\/\/.*\/.*\.(?:backup|db)$/.test(place)) {
+    throw new BackupError(
+      `there is no backup below the prefix ${place}/. In S3, give the prefix of the backups, not one object. To use a single object, download it first`,
+    );
+  }
   if (own.length === 0) {
     const whose = goal.clusterId === undefined ? "" : ` of cluster ${goal.clusterId}`;
     throw new BackupError(`${place} has no backup${whose}`);
