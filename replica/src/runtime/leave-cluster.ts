@@ -7,6 +7,8 @@ import { type ReplicaApi, ReplicaError } from "./replica-api.ts";
 
 const LEAVE_MAX_MS = 8_000;
 const RETRY_MS = 200;
+/** An attempt with less time may fail only because of the deadline. Its error must not hide the earlier one. */
+const ATTEMPT_MIN_MS = 1_000;
 
 interface LeavingParts {
   readonly api: Pick<ReplicaApi, "answerState" | "identity" | "listMembers" | "transferLeadership">;
@@ -27,11 +29,12 @@ export async function leaveCluster({ api, call, clock, log }: LeavingParts): Pro
     const { clusterId, removedIndex } = api.identity();
     if (clusterId === 0n) return false;
     if (removedIndex !== undefined) return isAsked;
+    const hasTime = deadlineMs - clock.nowMs() >= ATTEMPT_MIN_MS;
     try {
       isAsked = true;
       await removeSelf(api, call, deadlineMs);
     } catch (error) {
-      why = error instanceof Error ? error.message : `${error}`;
+      if (hasTime || why === "") why = error instanceof Error ? error.message : `${error}`;
       if (error instanceof ReplicaError && error.reason === "quorum-at-risk") break;
     }
     await new Promise<void>((resolve) => {
