@@ -168,7 +168,17 @@ export async function invite(context: CommandContext, ttlMs: number): Promise<vo
   const digest = createHash("sha256").update(token).digest();
   const isNeeded = await context.withClient(async (client) => {
     const peerUrl = await leaderPeerUrl(client);
-    return withMembershipClient(peerUrl, (leader) => leader.invite(digest, ttlMs), peerOptions(context));
+    try {
+      return await withMembershipClient(
+        peerUrl,
+        (leader) => leader.invite(digest, ttlMs),
+        peerOptions(context),
+      );
+    } catch (error) {
+      if (!(error instanceof RstoreError) || !error.message.includes("answered HTTP 404")) throw error;
+      const message = `the leader at ${peerUrl} does not know invitations (HTTP 404). If it has version 0.1.0, add the replica with \`rstore member add\``;
+      throw new CliError(exitCodeFrom(error), message, { cause: error });
+    }
   });
   if (!isNeeded)
     context.progress("note: other replicas may join without a token, until --join-access is invited");

@@ -1,8 +1,11 @@
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { create } from "@bufbuild/protobuf";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore/proto/rstore/v1/membership";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 
@@ -289,4 +292,15 @@ test("a transfer of leadership without an answer is not called a write of a key"
   expect(moved.code).not.toBe(0);
   expect(moved.stderr).toContain("look at the members before you repeat it");
   expect(moved.stderr).not.toContain("read the key");
+});
+
+test("member invite says that a leader of version 0.1.0 has no invitations", async () => {
+  const old = createServer((_, response) => response.writeHead(404).end()).listen(0, "127.0.0.1");
+  onTestFinished(() => void old.close());
+  await once(old, "listening");
+  members[0] = voter(1n, "a", `http://127.0.0.1:${(old.address() as AddressInfo).port}`);
+  const { code, stderr } = await runCli(["--endpoints", leader.url, "member", "invite"]);
+  expect(code).not.toBe(0);
+  expect(stderr).toMatch(/version 0\.1\.0.*rstore member add/);
+  expect(stderr).not.toContain("client port");
 });
