@@ -1,10 +1,14 @@
+import { Code, ConnectError } from "@connectrpc/connect";
 import type { KeyValue } from "@rstore/proto/etcd/kv";
+import type { RangeResponse } from "@rstore/proto/etcd/rpc";
 import { keyAfter, prefixEnd } from "../../bytes.ts";
 import { AnswerTooLargeError, type EtcdClient } from "./etcd-client.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
 
 /** Target size of a page. */
 const pageUsualBytes = 4 * 1024 * 1024;
+/** Target size after a page has timed out. */
+const pageSlowBytes = 512 * 1024;
 const pageFirstKeys = 100;
 const pageMaxKeys = 10_000;
 /** Encoded size of a key-value without its key and value. */
@@ -28,6 +32,7 @@ export interface StoredKey extends EtcdKey {
 export class EtcdRange {
   readonly client: EtcdClient;
   readonly prefix: Uint8Array;
+  #pageBytes = pageUsualBytes;
 
   constructor(client: EtcdClient, prefix: Uint8Array) {
     this.client = client;
@@ -68,7 +73,7 @@ export class EtcdRange {
       const last = page.kvs.at(-1);
       if (!page.more || last === undefined) return;
       key = keyAfter(last.key);
-      limit = nextLimit(page.kvs);
+      limit = nextLimit(page.kvs, this.#pageBytes);
     }
   }
 
@@ -89,11 +94,23 @@ export class EtcdRange {
   async #page(
     range: { key: Uint8Array; rangeEnd: Uint8Array; revision: bigint; keysOnly: boolean },
     keysMax: number,
-  ) {
-    for (let limit = keysMax; ; limit = Math.ceil(limit / 8)) {
+  ): Promise<RangeResponse> {
+    let limit = keysMax;
+    const read = async (options: { readonly timeoutMs: number }): Promise<RangeResponse> => {
       try {
-        const request = { ...range, limit: BigInt(limit) };
-        return await this.client.call((options) => this.client.kv.range(request, options));
+        return await this.client.kv.range({ ...range, limit: BigInt(limit) }, options);
+      } catch (error) {
+        // The link may be too slow for the page, and the deadline leaves time for only one retry.
+        if (ConnectError.from(error).code === Code.DeadlineExceeded) {
+          limit = 1;
+          this.#pageBytes = pageSlowBytes;
+        }
+        throw error;
+      }
+    };
+    for (; ; limit = Math.ceil(limit / 8)) {
+      try {
+        return await this.client.call(read);
       } catch (error) {
         if (!(error instanceof AnswerTooLargeError) || limit === 1) throw error;
       }
@@ -102,8 +119,8 @@ export class EtcdRange {
 }
 
 /** Grows at most fourfold, since later values may be much larger. */
-function nextLimit(page: readonly KeyValue[]): number {
+function nextLimit(page: readonly KeyValue[], targetBytes: number): number {
   const bytes = page.reduce((sum, { key, value }) => sum + key.length + value.length + keyOverheadBytes, 0);
-  const fitting = Math.ceil((page.length * pageUsualBytes) / bytes);
+  const fitting = Math.ceil((page.length * targetBytes) / bytes);
   return Math.min(fitting, 4 * page.length, pageMaxKeys);
 }

@@ -26,6 +26,17 @@ test("a connection that has gone silent fails with an error that is retried", as
   expect(await failed).toMatchObject([{ code: Code.Unavailable }]);
 });
 
+test("a connection stays open while responses arrive, although the answer to a ping waits behind them", async () => {
+  const session = await silentSession("http");
+  const stream = await session.request("POST", "/", {}, {});
+  stream.on("error", () => {});
+  for (let round = 0; round < 4; round++) {
+    vi.advanceTimersByTime(10_000);
+    session.notifyResponseByteRead();
+  }
+  expect(stream.destroyed).toBe(false);
+});
+
 test("a TLS handshake that hangs fails with an error that is retried", async () => {
   const session = await silentSession("https");
   const failed = session.request("POST", "/", {}, {}).catch((error: unknown) => error);

@@ -17,6 +17,8 @@ export class EtcdSession {
   readonly authority: string;
   readonly #tls: SecureClientSessionOptions;
   #session: ClientHttp2Session | undefined;
+  /** Whether etcd has sent anything since the last ping. */
+  #isHeard = true;
 
   constructor(authority: string, tls: SecureClientSessionOptions) {
     this.authority = authority;
@@ -33,7 +35,10 @@ export class EtcdSession {
     return session.request({ ...headers, ":method": method, ":path": path }, options);
   }
 
-  notifyResponseByteRead(): void {}
+  /** On a slow link, the answer to a ping waits behind large responses. */
+  notifyResponseByteRead(): void {
+    this.#isHeard = true;
+  }
 
   close(): void {
     this.#session?.destroy();
@@ -48,16 +53,16 @@ export class EtcdSession {
     const settings = { initialWindowSize: windowBytes };
     const session = connect(this.authority, { ...this.#tls, settings });
     this.#session = session;
-    let isAnswered = true;
+    this.#isHeard = true;
     const pings = setInterval(() => {
-      if (!isAnswered) session.destroy(new ConnectError("the connection is silent", Code.Unavailable));
-      isAnswered = false;
+      if (!this.#isHeard) session.destroy(new ConnectError("the connection is silent", Code.Unavailable));
+      this.#isHeard = false;
       // Node.js cancels a ping while it connects, so a connect or a TLS handshake that hangs is ended, too.
-      if (!session.destroyed) session.ping((error) => (isAnswered = error === null));
+      if (!session.destroyed) session.ping((error) => (this.#isHeard ||= error === null));
     }, pingEveryMs).unref();
     return new Promise((resolve, reject) => {
       session.once("connect", () => {
-        isAnswered = true;
+        this.#isHeard = true;
         session.setLocalWindowSize(2 * windowBytes);
         resolve(session);
       });
