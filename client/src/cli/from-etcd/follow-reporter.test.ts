@@ -2,17 +2,28 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { Follower } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
 
-test("the report says once that a quiet etcd answers again", () => {
+/** The report about a quiet etcd, for one state of the follower in each interval. */
+function linesFor(states: readonly Partial<Follower>[]): string[] {
   vi.useFakeTimers({ toFake: ["performance"] });
   onTestFinished(() => void vi.useRealTimers());
-  const follower = { newest: 5n, behind: 0n, changes: 0, problem: undefined as string | undefined };
+  const follower = { newest: 5n, behind: 0n, changes: 0 };
   const lines: string[] = [];
   const report = followReporter(follower as Follower, (line) => lines.push(line));
-  for (const problem of [undefined, "no leader", undefined, undefined]) {
-    follower.problem = problem;
+  for (const state of states) {
+    Object.assign(follower, { behind: 0n, problem: undefined }, state);
     vi.advanceTimersByTime(11_000);
     report();
   }
-  const usual = "etcd is at revision 5; rstore is 0 behind; 0 changes copied";
-  expect(lines).toEqual([usual, "etcd does not answer: no leader. Trying again", usual]);
+  return lines;
+}
+
+const caughtUp = "etcd is at revision 5; rstore is 0 behind; 0 changes copied";
+
+test("the report says once that a quiet etcd answers again", () => {
+  const lines = linesFor([{}, { problem: "no leader" }, {}, {}]);
+  expect(lines).toEqual([caughtUp, "etcd does not answer: no leader. Trying again", caughtUp]);
+});
+
+test("the report says once that rstore has caught up with a quiet etcd", () => {
+  expect(linesFor([{ behind: 2n }, {}, {}])).toEqual([expect.stringContaining("2 behind"), caughtUp]);
 });

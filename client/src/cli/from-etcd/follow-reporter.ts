@@ -6,13 +6,14 @@ const reportEveryMs = 10_000;
 
 /** Returns a function that prints how far a follower is behind. It prints only news, at most once in an interval. */
 export function followReporter(follower: Follower, print: (text: string) => void): () => void {
-  let reported = { atMs: 0, revision: 0n, hadProblem: false };
+  let reported = { atMs: 0, revision: 0n, isCaughtUp: true };
   return () => {
     const nowMs = performance.now();
     const { newest, behind, changes, problem } = follower;
-    const hasNews = problem !== undefined || reported.hadProblem || newest > reported.revision || behind > 0n;
+    const isCaughtUp = problem === undefined && behind === 0n;
+    const hasNews = !isCaughtUp || !reported.isCaughtUp || newest > reported.revision;
     if (!hasNews || nowMs - reported.atMs <= reportEveryMs) return;
-    reported = { atMs: nowMs, revision: newest, hadProblem: problem !== undefined };
+    reported = { atMs: nowMs, revision: newest, isCaughtUp };
     print(
       problem === undefined
         ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
