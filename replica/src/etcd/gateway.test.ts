@@ -47,6 +47,13 @@ it.each(["a+b/", "a-b_", "YQ", "YWI", "YWI=", ""])("accepts %j as base64", async
   expect(await post("kv/put", { key: "Zm9ybXM=", value })).toMatchObject({ status: 200 });
 });
 
+it("takes null for an absent field, also beside another field of the same oneof", async () => {
+  const put = { key: "bnVsbA==", value: null, lease: null };
+  const success = [{ request_range: null, request_put: put, request_txn: null }];
+  const answer = await post("kv/txn", { compare: null, success });
+  expect(answer).toHaveProperty("responses.0.response_put");
+});
+
 it("accepts the line breaks that the program base64 prints", async () => {
   await post("kv/put", { key: "bGluZXM=\n", value: "YWJj\r\nZA==\r\n" });
   expect(await post("kv/range", { key: "bGluZXM=" })).toHaveProperty("kvs.0.value", "YWJjZA==");
@@ -126,6 +133,12 @@ it("serves the probes of etcd 3.6 with their parameters", async () => {
   expect(await answer.text()).toBe(
     "[+]linearizable_read ok\n[+]non_learner ok\n[+]serializable_read ok\nok\n",
   );
+});
+
+it.each(["/", "/health", "/readyz"])("answers OPTIONS %s, the default check of HAProxy", async (path) => {
+  const { status, headers } = await fetch(`${etcd.baseUrl}${path}`, { method: "OPTIONS" });
+  expect(status).toBe(200);
+  expect(headers.has("access-control-allow-origin")).toBe(false);
 });
 
 it("serves its memory use as a metric for `etcdctl check datascale`", async () => {

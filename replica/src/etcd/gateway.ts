@@ -101,6 +101,12 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
   return (path, request, response) => {
     const post = posts.get(path.replace(/^\/v3beta\//, "/v3/"));
     const get = gets.get(path);
+    // HAProxy checks with OPTIONS by default, and etcd answers it with 200 in every state.
+    if (request.method === "OPTIONS" && (get !== undefined || path === "/")) {
+      refuseBody(request, response);
+      sendAnswer(response, jsonAnswer(200, {}), false);
+      return true;
+    }
     if (post === undefined && get === undefined) return false;
     const isGet = request.method === "GET" || request.method === "HEAD";
     if (post !== undefined && request.method === "POST") post(request, response);
@@ -193,13 +199,21 @@ async function readMessage<Desc extends DescMessage>(
   const json = body.length === 0 ? { text: "{}", value: {} } : readJson(body);
   if ("problem" in json) throw new ConnectError(`the body ${json.problem}`, Code.InvalidArgument);
   try {
-    const value = exactValue(json) as JsonValue;
+    const value = withoutNulls(exactValue(json) as JsonValue);
     const message = fromJson(desc, value, { ignoreUnknownFields: true });
     checkBase64(desc, value);
     return message;
   } catch (thrown) {
     throw new ConnectError(thrown instanceof Error ? thrown.message : String(thrown), Code.InvalidArgument);
   }
+}
+
+/** Many serializers write null for absent fields. `fromJson` would count such a field as a second member of its oneof. */
+function withoutNulls(json: JsonValue): JsonValue {
+  if (Array.isArray(json)) return json.map(withoutNulls);
+  if (json === null || typeof json !== "object") return json;
+  const present = Object.entries(json).filter(([, value]) => value !== null);
+  return Object.fromEntries(present.map(([name, value]) => [name, withoutNulls(value)]));
 }
 
 function showMessage<Desc extends DescMessage>(desc: Desc, message: MessageShape<Desc>): JsonValue {
