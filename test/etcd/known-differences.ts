@@ -32,6 +32,24 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "No program is known that sends them. Each may have a call of its own.",
   },
   {
+    call: "JSON over a WebSocket, such as `ws://…/v3/watch`",
+    etcd: "serves it",
+    rstore: "status 405",
+    reason: "rstore has no WebSockets. `POST /v3/watch` streams the same responses.",
+  },
+  {
+    call: "JSON: a request with more than about 1.1 MiB of keys and values",
+    etcd: "accepts up to 1.5 MiB",
+    rstore: "`request is too large`",
+    reason: "`--request-max-bytes` limits the body, and base64 is a third longer than its bytes.",
+  },
+  {
+    call: "JSON: a call from a web page of another origin",
+    etcd: "permits all origins by default",
+    rstore: "permits only those of `--allowed-origins`",
+    reason: "Otherwise any page in a user's browser could read and write the store.",
+  },
+  {
     call: "Range with a sort, where more than 12 keys are read and several have the same version, revision or value",
     etcd: "these keys are in any order",
     rstore: "they are in the order of their keys",
