@@ -75,14 +75,18 @@ export function raceConnections<C extends Contender>(
   };
   const deadline = setTimeout(() => {
     const late = [...waiting];
-    const urls = late.map(({ url }) => url).join(", ");
     end();
     // A retry that began shortly before the deadline must not hide why the earlier attempts failed.
     const known = late.every((endpoint) => endpoint.failure !== undefined) ? late[0]?.failure : undefined;
-    race.reject(
-      known ?? new AttemptError("deadline-exceeded", `no connection to ${urls} in time`, { applied: "no" }),
-    );
+    race.reject(known ?? new AttemptError("deadline-exceeded", lateMessage(late), { applied: "no" }));
   }, timeoutMs);
   startNext();
   return race.promise;
+}
+
+/** A login needs a majority of the members, so it can be late at a replica that is connected. */
+function lateMessage(late: readonly Contender[]): string {
+  const connected = late.find(({ connection }) => connection.waitsForLogin);
+  if (connected !== undefined) return `the login at ${connected.url} did not end in time`;
+  return `no connection to ${late.map(({ url }) => url).join(", ")} in time`;
 }

@@ -118,6 +118,15 @@ test("a call to a specific replica waits for that replica", async () => {
   });
 });
 
+test("a login that takes too long is not reported as a missing connection", async () => {
+  const fake = await replica();
+  const auth = { user: "alice", password: () => new Promise<string>(() => {}) };
+  const client = clientOf([fake], { timeoutMs: 300, auth });
+  await expect
+    .poll(async () => (await failure(client.get("a"))).message)
+    .toContain(`the login at ${fake.url} did not end in time`);
+});
+
 test("a stream opens another connection if the server accepts no more on the present one", async () => {
   const server = createServer({ settings: { maxConcurrentStreams: 2 } });
   let sessions = 0;

@@ -158,6 +158,10 @@ class IdentifiedConnection implements ReplicaConnection {
     return ready !== undefined && this.#logins.current !== undefined ? this.#identified(ready) : undefined;
   }
 
+  get waitsForLogin(): boolean {
+    return this.#connection.ready !== undefined && this.#logins.current === undefined;
+  }
+
   async open(): Promise<Channel> {
     const channel = await this.#connection.open();
     await this.#logins.get(async () => channel);

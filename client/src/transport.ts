@@ -44,6 +44,8 @@ export interface ReplicaConnection {
   readonly inflight: number;
   /** The channel, if it can take a call immediately. */
   readonly ready: Channel | undefined;
+  /** Whether the replica is connected, and calls still wait for the login. */
+  readonly waitsForLogin?: boolean;
   /** Returns a channel that answers. Rejects with an AttemptError. */
   open(): Promise<Channel>;
   /** Sends a request with a streamed response. Rejects with an AttemptError. */
