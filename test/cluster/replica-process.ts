@@ -37,7 +37,7 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null;
 }
 
-/** Whether a process ended because of a bug. No fault that a test causes excuses these ends. */
+/** Whether a process ended because of a bug. Faults that tests cause lead to other exit codes. */
 function isCrash({ code, signal }: Exit): boolean {
   const bySignal = ["SIGABRT", "SIGBUS", "SIGILL", "SIGSEGV", "SIGTRAP"].includes(signal ?? "");
   return bySignal || code === exitCodes.internal || code === exitCodes.diverged;

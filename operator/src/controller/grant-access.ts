@@ -100,7 +100,7 @@ async function changeRights(
   return refused;
 }
 
-/** Says who does not get which right; undefined: the change is no grant. */
+/** Describes a refused grant by its user or role and its right. Undefined for other changes. */
 function failedGrant({ case: kind, value }: AccessChange): string | undefined {
   if (kind === "grantRole") return `${value.user} can't get the role ${value.role}`;
   return kind === "grantKeys" ? `${value.role} can't get one of its entries in keys` : undefined;
