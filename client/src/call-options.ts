@@ -1,10 +1,8 @@
 import { invalidField, nameOf } from "./call-fields.ts";
 import { RstoreError } from "./errors.ts";
 import { isRequestId } from "./request-id.ts";
+import { timerMaxMs } from "./timer-max.ts";
 import type { CallOptions } from "./types.ts";
-
-/** The maximum delay of setTimeout. With a longer delay it fires immediately. */
-const timeoutMaxMs = 2 ** 31 - 1;
 
 /** Checks the options of a call and returns its timeout. */
 export function checkedTimeoutMs(options: CallOptions, defaultMs: number): number {
@@ -39,6 +37,6 @@ export function signalField(value: unknown): void {
 
 /** Infinity and values beyond the maximum of setTimeout are reduced to that maximum. */
 export function timeoutField(value: unknown, field: string): number {
-  if (typeof value === "number" && !Number.isNaN(value)) return Math.min(value, timeoutMaxMs);
+  if (typeof value === "number" && !Number.isNaN(value)) return Math.min(value, timerMaxMs);
   throw invalidField(field, `must be a number of milliseconds, not ${nameOf(value)}`);
 }

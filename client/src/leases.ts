@@ -4,6 +4,7 @@ import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
+import { timerMaxMs } from "./timer-max.ts";
 import type { CallOptions, LeaseOptions } from "./types.ts";
 
 const ttlUsualMs = 10_000;
@@ -15,8 +16,6 @@ const renewalsMax = 1_000;
 /** The delay after a failed renewal. */
 const retryMs = 100;
 const renewalMaxMs = 30_000;
-/** Longer timers fire at once. */
-const timerMaxMs = 2 ** 31 - 1;
 
 /** A lease that the client renews. It keeps the process running. Created by `client.lease()`. */
 export class Lease {

@@ -3,6 +3,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { OPTIONAL_KINDS_FROM, sectionKinds } from "@rstore/proto/backup/sections";
 import type { Client } from "../../client.ts";
 import type { BackupPart } from "../../read-backup.ts";
+import { timerMaxMs } from "../../timer-max.ts";
 import { messageFrom } from "../exit-codes.ts";
 import { BackupError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
@@ -32,9 +33,6 @@ const REPORT_EVERY_MS = 60_000;
 /** After a failure, the next attempt does not wait for a long interval. The pause doubles between these limits. */
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 300_000;
-
-/** A longer timer ends at once. */
-const TIMER_MAX_MS = 2 ** 31 - 1;
 
 type Task = "backup" | "full copy";
 
@@ -246,7 +244,7 @@ export class Follower {
 async function waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
   do {
     const leftMs = Math.max(0, dueMs - performance.now());
-    await wait(Math.min(leftMs, TIMER_MAX_MS), undefined, { signal }).catch(() => {});
+    await wait(Math.min(leftMs, timerMaxMs), undefined, { signal }).catch(() => {});
   } while (!signal.aborted && performance.now() < dueMs);
 }
 
