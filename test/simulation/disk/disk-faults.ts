@@ -62,9 +62,14 @@ export class DiskFaults {
     this.#ofLife.add("diskFailed");
   }
 
-  /** An old copy has replaced this disk. The leader may rely on data that is no longer there. */
-  restored(): void {
-    this.#explain(this.#ofDisk, ["corruptLog"]);
+  /** The reasons that a copy of this disk takes with it. */
+  get damage(): readonly string[] {
+    return [...this.#ofDisk];
+  }
+
+  /** A copy has replaced this disk, with the damage that it had. */
+  restored(damage: readonly string[]): void {
+    this.#explain(this.#ofDisk, damage);
   }
 
   /** A process starts. */

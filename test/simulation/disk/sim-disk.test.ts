@@ -91,6 +91,24 @@ test.each(["tables", "segments"] as const)(
 );
 
 test(
+  "a flipped bit explains its error in a copy of the disk and after the loss of the log, but not in an older copy (B2, B7)",
+  inWorld(() => {
+    const { harness, life } = startMember();
+    const { disk } = harness;
+    harness.crash(life);
+    const whole = disk.copy();
+    expect(disk.flipBit("store")).toBe(true);
+    const damaged = disk.copy();
+    disk.restore(whole);
+    expect(disk.explains("corruptStore")).toBe(false);
+    disk.restore(damaged);
+    expect(disk.explains("corruptStore")).toBe(true);
+    disk.loseLog();
+    expect(disk.explains("corruptStore")).toBe(true);
+  }),
+);
+
+test(
   "a wiped disk is blank, a restored copy contains its old data, and both are recorded (B1, B2)",
   inWorld(() => {
     const { harness, life, directory } = startMember();

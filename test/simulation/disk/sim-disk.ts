@@ -21,10 +21,12 @@ export interface SimDiskOptions {
 class Image implements DiskImage {
   readonly takenAtUs: number;
   readonly tree: FolderTree;
+  readonly damage: readonly string[];
 
-  constructor(takenAtUs: number, tree: FolderTree) {
+  constructor(takenAtUs: number, tree: FolderTree, damage: readonly string[]) {
     this.takenAtUs = takenAtUs;
     this.tree = tree;
+    this.damage = damage;
   }
 }
 
@@ -190,19 +192,21 @@ export class SimulatedDisk implements SimDisk {
       for (const file of [...folder.seen.keys()]) tree.remove(`${this.directory}/${name}/${file}`);
       tree.settle(tree.capture(folder));
     }
+    const { damage } = this.#faults;
     this.#replace(tree, true);
+    this.#faults.restored(damage);
     this.#say(() => "has lost its log");
   }
 
   copy(): DiskImage {
-    return new Image(this.#world.nowUs, this.#state.tree.copyDurable());
+    return new Image(this.#world.nowUs, this.#state.tree.copyDurable(), this.#faults.damage);
   }
 
   restore(image: DiskImage): void {
     if (!(image instanceof Image)) throw new Error("an image that no disk made");
     // A copy, because the image may be restored again.
     this.#replace(image.tree.copyDurable(), true);
-    this.#faults.restored();
+    this.#faults.restored(image.damage);
     this.#world.coverage.count("disk.old-copy");
     this.#say(() => `is as it was at ${(image.takenAtUs / 1e6).toFixed(3)} s`);
   }

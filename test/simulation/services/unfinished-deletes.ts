@@ -1,3 +1,4 @@
+import { FatalError } from "@rstore/replica/internal/errors";
 import type { SimCluster, Slot } from "../cluster/types.ts";
 import { describe, type ModelWatch } from "../model/model-watch.ts";
 import { manyKeys, prefixRange } from "./draw-operation.ts";
@@ -5,7 +6,13 @@ import { manyKeys, prefixRange } from "./draw-operation.ts";
 /** Checks that readers see all keys of a delete until its last step. */
 export function watchUnfinishedDeletes(cluster: SimCluster, watch: ModelWatch): void {
   cluster.watchers.add((slot) => {
-    if (slot.member?.machine.isWithinEntry === true) checkWhole(cluster, watch, slot);
+    if (slot.member?.machine.isWithinEntry !== true) return;
+    try {
+      checkWhole(cluster, watch, slot);
+    } catch (error) {
+      // The check has read a flipped bit. The replica stops, as after any read of damaged data.
+      if (!(error instanceof FatalError && slot.disk.explains(error.reason))) throw error;
+    }
   });
 }
 
