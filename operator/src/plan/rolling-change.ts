@@ -51,9 +51,12 @@ export function planIdleRestarts(view: View): Outcome {
  * Whether a silent process was made for a restore that has ended. Each of its starts still needs the Secret and the volume of
  * the backup, which may be gone.
  */
-function hasFinishedRestore({ status }: PlanInput, { replica, report }: Slot): boolean {
-  const hasEnded = status.clusterId !== undefined && status.recovery?.startedTime === undefined;
-  return hasEnded && replica?.restores !== undefined && report.kind === "silent";
+function hasFinishedRestore({ status }: PlanInput, { replica, report, warning }: Slot): boolean {
+  if (replica?.restores === undefined || report.kind !== "silent") return false;
+  if (status.recovery?.startedTime !== undefined) return false;
+  if (status.clusterId !== undefined) return true;
+  // The status was lost. A process that is starting may still be restoring.
+  return status.restore === undefined && (warning !== undefined || isHeld(replica));
 }
 
 /**
@@ -72,9 +75,13 @@ function servesNothing(view: View, slot: Slot): boolean {
   if (membersAt(view, slot.index).some(({ active, kind }) => active && kind !== "learner")) return false;
   // A member that answers has a vote, even when it serves nobody now.
   if (report.kind !== "silent") return report.kind !== "member";
-  const isHeld = replica.waiting !== undefined && replica.waiting !== "Starting";
-  const graceSeconds = isHeld ? HELD_GRACE_SECONDS : START_GRACE_SECONDS;
+  const graceSeconds = isHeld(replica) ? HELD_GRACE_SECONDS : START_GRACE_SECONDS;
   return view.input.now - report.since >= graceSeconds * 1_000;
+}
+
+/** Whether something keeps the process from starting. */
+function isHeld(replica: Replica | undefined): boolean {
+  return replica?.waiting !== undefined && replica.waiting !== "Starting";
 }
 
 export function maybeSetTemplate(view: View, reason: string): Step[] {
@@ -122,8 +129,7 @@ function isComingBack({ input }: View, slot: Slot | undefined): boolean {
   if (slot === undefined || !slot.kept || !isNodeThere(slot) || isDiskGoing(slot)) return false;
   const { replica, report } = slot;
   if (input.status.rollingSince === undefined) return false;
-  const isHeld = replica?.waiting !== undefined && replica.waiting !== "Starting";
-  if (isHeld || slot.warning !== undefined) return false;
+  if (isHeld(replica) || slot.warning !== undefined) return false;
   if (replica === undefined || replica.deleting) {
     return report.kind !== "silent" || input.now - report.since < RETURN_SECONDS * 1_000;
   }

@@ -137,6 +137,29 @@ conditions:
   Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the process of slot 0 is starting"
   Degraded: "True Rolling: not alive or not caught up: store-0"
 ---
+title: "the status is lost, and the only process needs the Secret of a finished restore: it is replaced"
+given:
+  spec: { replicas: 1, restores: true }
+  status: { clusterId: null }
+  slots: [ { says: silent 90, replica: Starting, restores: true, warning: "secret keys not found" } ]
+steps:
+  - "restartSlot 0 pod-0 delete # the process serves nothing, and its restore is no longer needed"
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet: processes that serve nothing are being restarted with the new template"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report a blank disk: slot 0 (Starting: secret keys not found)"
+  Degraded: "False NotFounded: there are no members yet"
+---
+title: "the status is lost while a process restores a backup: it is left alone"
+given:
+  spec: { replicas: 1, restores: true }
+  status: { clusterId: null }
+  slots: [ { says: silent 90, replica: Starting, restores: true } ]
+steps: []
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slot 0 (Starting)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 0 (Starting)"
+  Degraded: "False NotFounded: there are no members yet"
+---
 title: "a process that has restored a backup is left alone while it serves"
 given:
   spec: { replicas: 3, restores: true }
