@@ -119,7 +119,10 @@ function progress(view: View, findings: readonly Finding[]): Verdict {
   }
   if (steps.length > 0) return underWay([...steps, ...found.filter(isStart)]);
   const { change } = input.status;
-  if (change !== undefined) return { status: "True", reason: change.kind, message: change.reason };
+  // A latch is resolved only with a majority.
+  const isMajorityLost = findings.some(({ reason }) => reason === "MajorityLost");
+  if (change !== undefined && !isMajorityLost)
+    return { status: "True", reason: change.kind, message: change.reason };
   const replacing = findings.filter(({ reason }) => reason === "Replacing").slice(0, 1);
   if (replacing.length + found.length > 0) return underWay([...replacing, ...found]);
   if (configuration === undefined && input.status.clusterId !== undefined) return notObserved;

@@ -12,6 +12,20 @@ conditions:
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 0: see status.recovery. Nothing happens until spec.recover.plan is a-2-90"
 ---
+title: "a restart that was latched before the majority was lost is not shown as progress"
+given:
+  spec: { replicas: 3, recover: {} }
+  status: { change: { kind: Restart, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", slot: 1, uid: pod-old }, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: leaderless a 60 2@90 }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 0: see status.recovery. Nothing happens until spec.recover.plan is a-2-90"
+---
 title: "another plan was confirmed: nothing happens"
 given:
   spec: { replicas: 3, recover: { plan: a-2-89 } }
