@@ -1672,7 +1672,7 @@ spec:
                   description: Version of the replicas, if all have the same.
                   type: string
                 image:
-                  description: The image in use. Once the store has a cluster, only an edit of spec.version or spec.image changes it, so that a new operator restarts nothing.
+                  description: The image in use. Once the store has a cluster or a running pod, only an edit of spec.version or spec.image changes it, so that a new operator restarts nothing.
                   type: object
                   properties:
                     requested:

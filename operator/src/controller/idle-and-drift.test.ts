@@ -97,7 +97,7 @@ async function createWorld(): Promise<World> {
       apiVersion: "v1",
       kind: "Pod",
       metadata: { ...place, name: `demo-${slot}` },
-      spec: { nodeName: `n${slot}` },
+      spec: { ...template.spec, nodeName: `n${slot}` },
       status: { podIP: `${slot}`, conditions: [{ type: "Ready", status: "True" }] },
     });
     await client.create<KubernetesObject & { spec: object; status: object }>({

@@ -1,4 +1,4 @@
-import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
+import type { ReplicatedStore, ResolvedImage } from "../api/v1alpha1/types.ts";
 import { drawClusterId } from "../member/member-id.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { keepBackup } from "../platform/kubernetes/backup/keep-backup.ts";
@@ -8,6 +8,7 @@ import { LiveObject } from "../platform/kubernetes/live-object.ts";
 import { memberIn } from "../platform/kubernetes/names.ts";
 import { observe, replicaAddress } from "../platform/kubernetes/observe.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
+import { presentImage, presentTemplate } from "../platform/kubernetes/present-template.ts";
 import { readStoreObjects, type StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
 import { restartRequest } from "../platform/kubernetes/restart-request.ts";
 import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
@@ -25,6 +26,7 @@ import type { StoreMemory } from "./store-memories.ts";
 import { nameOf } from "./store-memories.ts";
 
 export type Observed = ActContext & {
+  readonly image: ResolvedImage;
   /** The version of the replicas, if all have the same one. */
   readonly version: string | undefined;
   readonly lostFields: LostFields | undefined;
@@ -53,8 +55,8 @@ export async function observeStore(
   const status = new StatusWriter(client, resource, (field) => {
     memory.droppedField = field;
   });
-  const image = resolvedImage(of.spec, status.current, images);
   const objects = read ?? (await readStoreObjects(client, of, resource));
+  const image = resolvedImage(of.spec, status.current, images, presentImage(objects));
   const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
   const acting = { client, nowMs: plannedMs, assertMayAct };
   const lostFields = findLostFields(of, objects);
@@ -66,8 +68,7 @@ export async function observeStore(
   const { template, hash } = buildPodTemplate(
     withRoomForQuota(store, objects),
     image.resolved,
-    // While the StatefulSet is recreated, its pods have its template.
-    objects.statefulSet?.spec?.template ?? [...objects.pods.values()][0],
+    presentTemplate(objects),
     restartRequest(objects),
   );
   const { authority } = memory;
@@ -127,6 +128,7 @@ export async function observeStore(
     budget: new LiveObject(objects.budget),
     drift,
     status,
+    image,
     version: running,
     lostFields,
     removed,

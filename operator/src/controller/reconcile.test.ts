@@ -5,7 +5,9 @@ import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
 import type { StatusManner } from "../kube/kube-client.ts";
 import { KubeError } from "../kube/kube-error.ts";
-import type { V1Secret } from "../kube/objects.ts";
+import type { V1Pod, V1Secret } from "../kube/objects.ts";
+import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
+import { storeFrom } from "../platform/kubernetes/store.ts";
 
 const minute = 60_000;
 const observed = "2026-01-01T00:00:00.000Z";
@@ -62,6 +64,22 @@ it("all conditions become Unknown, with the reason, when a store can't be observ
   expect(status()?.conditions?.[0]?.message).toContain("list Pod is forbidden");
   expect(status()?.summary).toBe("Unknown");
   expect(status()?.lastObservedTime).toBe(observed);
+});
+
+it("a store that has lost its status keeps the image of its running pods in each reconcile (E15)", async () => {
+  const { client, status, turn } = await createWorld({ status: {} });
+  const { template } = buildPodTemplate(storeFrom(resource), "rstore:0.1.0");
+  await client.create<V1Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...template.metadata, name: "demo-0", namespace: "shop" },
+    spec: template.spec!,
+    status: { containerStatuses: [{ name: "replica", state: { running: {} } } as never] },
+  });
+  for (let turns = 0; turns < 2; turns += 1) {
+    await turn();
+    expect(status()?.image).toEqual({ requested: "", resolved: "rstore:0.1.0" });
+  }
 });
 
 it("a store that can't be observed is written once, even if the next error is another one", async () => {

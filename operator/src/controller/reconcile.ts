@@ -19,7 +19,6 @@ import { type Observed, observeStore } from "./observe-store.ts";
 import { reachedEvents } from "./reached-events.ts";
 import type { ReconcilerParts } from "./reconciler-parts.ts";
 import { lastingFailureFrom, refusalFrom } from "./refusal.ts";
-import { resolvedImage } from "./resolved-image.ts";
 import { objectOf, refOf } from "./resource-ref.ts";
 import { allObjects, waitsForUnwatched } from "./resting-store.ts";
 import { nameOf, StoreMemories, type StoreName } from "./store-memories.ts";
@@ -164,8 +163,7 @@ export class Reconciler {
   }
 
   #nextStatus(planned: Plan, observed: Observed): StatusChange {
-    const { store, objects, status, input, version: running, lostFields } = observed;
-    const image = resolvedImage(store.spec, status.current, this.#parts.images);
+    const { store, objects, status, input, image, version: running, lostFields } = observed;
     const volumeSize = smallestVolumeSize(objects) ?? status.current.volumeSize;
     const next = statusFrom(input, planned, status.current);
     // `backup` is written together with `lastObservedTime`, at most once a minute.

@@ -102,7 +102,7 @@ export const statusSchema = z
       .object({ requested: z.string(), resolved: z.string() })
       .optional()
       .describe(
-        "The image in use. Once the store has a cluster, only an edit of spec.version or spec.image changes it, so that a new operator restarts nothing.",
+        "The image in use. Once the store has a cluster or a running pod, only an edit of spec.version or spec.image changes it, so that a new operator restarts nothing.",
       ),
     rollingSince: timestamp.optional().describe("When the rolling change in progress began."),
     ignoredRestart: z

@@ -106,7 +106,7 @@ function cut(text: string | undefined): string | undefined {
   return shortened(line, wordsMaxCharacters);
 }
 
-function containerOf({ spec }: V1Pod): V1Container | undefined {
+export function containerOf({ spec }: V1Pod): V1Container | undefined {
   return spec?.containers.find(isMain);
 }
 

@@ -1,0 +1,23 @@
+import type { V1PodTemplateSpec } from "../../kube/objects.ts";
+import type { StoreObjects } from "./read-store-objects.ts";
+import { containerOf, replicaStatus } from "./waiting-detail.ts";
+
+/** The workload of a store as it is now. */
+export interface PresentImage {
+  /** The image in the template of the pods, if there is a template. */
+  readonly image?: string | undefined;
+  /** Whether a pod runs a replica or a restore. */
+  readonly isRunning: boolean;
+}
+
+/** While the StatefulSet is recreated, its pods have its template. */
+export function presentTemplate({ statefulSet, pods }: StoreObjects): V1PodTemplateSpec | undefined {
+  return statefulSet?.spec?.template ?? [...pods.values()][0];
+}
+
+export function presentImage(objects: StoreObjects): PresentImage {
+  return {
+    image: containerOf(presentTemplate(objects) ?? {})?.image,
+    isRunning: [...objects.pods.values()].some((pod) => replicaStatus(pod)?.state?.running !== undefined),
+  };
+}
