@@ -1,4 +1,4 @@
-import type { V1Pod } from "@rstore/operator/internal/kube/objects";
+import type { V1Pod, V1PodDisruptionBudget } from "@rstore/operator/internal/kube/objects";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { expect } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
@@ -109,6 +109,11 @@ export function allowsNoEvictionTooMany(world: World): Promise<void> {
   });
 }
 
+async function healthyPods({ world, namespace }: Site): Promise<number | undefined> {
+  const [budget] = await world.admin.list<V1PodDisruptionBudget>("poddisruptionbudgets", namespace);
+  return budget?.status?.currentHealthy;
+}
+
 /** Without a leader no member is ready. The budget must not allow the eviction of all of them. */
 export function keepsVotersWithoutLeader(world: World): Promise<void> {
   return Site.use(world, "leaderless", {}, async (site) => {
@@ -122,6 +127,11 @@ export function keepsVotersWithoutLeader(world: World): Promise<void> {
     for (const pid of frozen) process.kill(pid, "SIGSTOP");
     try {
       await eventually("no pod to be ready", async () => !(await site.pods()).some(isReady), {
+        timeoutMs: settleMs,
+        intervalMs: 200,
+      });
+      // The API server decides by the status of the budget, which follows the pods with a delay.
+      await eventually("the budget to count no healthy pod", async () => (await healthyPods(site)) === 0, {
         timeoutMs: settleMs,
         intervalMs: 200,
       });
