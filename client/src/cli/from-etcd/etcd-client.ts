@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
@@ -7,13 +6,11 @@ import { Auth, KV, Lease, Watch, type WatchRequestSchema, type WatchResponse } f
 import { connectionFailure } from "../../connection-failure.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";
+import { type EtcdTlsFiles, etcdTls } from "./etcd-tls.ts";
 
-export interface EtcdOptions {
+export interface EtcdOptions extends EtcdTlsFiles {
   /** Separated by commas, with or without a scheme. */
   readonly endpoints: string;
-  readonly cacert: string | undefined;
-  readonly cert: string | undefined;
-  readonly key: string | undefined;
   /** `name:password`. */
   readonly user: string | undefined;
   /** Deadline of the first call at each endpoint. */
@@ -67,13 +64,11 @@ export class EtcdClient {
     this.#user = { name: user.slice(0, colon), password: user.slice(colon + 1) };
   }
 
-  #connect({ endpoints, cacert, cert, key }: EtcdOptions): readonly Member[] {
-    const files = { ca: readFile("--etcd-cacert", cacert), cert: readFile("--etcd-cert", cert) };
-    const tls = { ...files, key: readFile("--etcd-key", key) };
-    const given = Object.fromEntries(Object.entries(tls).filter(([, file]) => file !== undefined));
-    const urls = urlsFrom(endpoints, Object.keys(given).length > 0 ? "https" : "http");
+  #connect(options: EtcdOptions): readonly Member[] {
+    const tls = etcdTls(options);
+    const urls = urlsFrom(options.endpoints, Object.keys(tls).length > 0 ? "https" : "http");
     return urls.map((url) => {
-      const session = new EtcdSession(url, given);
+      const session = new EtcdSession(url, tls);
       const transport = createGrpcTransport({
         baseUrl: url,
         sessionManager: session,
@@ -249,15 +244,6 @@ const passing: ReadonlySet<Code> = new Set([
   Code.Aborted,
   Code.Canceled,
 ]);
-
-function readFile(flag: string, path: string | undefined): Buffer | undefined {
-  if (path === undefined) return undefined;
-  try {
-    return readFileSync(path);
-  } catch (cause) {
-    throw new CliError(exitCodes.usage, `${flag}: ${(cause as Error).message}`, { cause });
-  }
-}
 
 const etcdPort = 2379;
 
