@@ -12,6 +12,8 @@ const grantsMax = 3;
 interface Copy {
   readonly ttlMs: number;
   readonly renewedMs: number;
+  /** The last renewal for which etcd was not asked. */
+  bridgedMs?: number;
   /** When this import found the copy missing; undefined: it existed. */
   readonly missedMs: number | undefined;
 }
@@ -84,13 +86,35 @@ export class LeaseCopies {
 
   /** Renews copies when they are due, until the signal aborts. */
   async tend(signal: AbortSignal): Promise<void> {
+    await Promise.all([this.#renewDue(signal), this.#bridgeLateAnswers(signal)]);
+  }
+
+  async #renewDue(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const nowMs = performance.now();
-      for (const [id, { ttlMs, renewedMs }] of this.#ended) {
+      for (const [id, { ttlMs, renewedMs, bridgedMs = renewedMs }] of this.#ended) {
         // Leases last longer than their TTL while rstore has no leader.
-        if (nowMs - renewedMs > 2 * ttlMs) this.#ended.delete(id);
+        if (nowMs - bridgedMs > 2 * ttlMs) this.#ended.delete(id);
       }
       await this.#renew(({ ttlMs, renewedMs }) => nowMs - renewedMs > ttlMs / renewalsPerTtl);
+      await pause(tendEveryMs, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  /**
+   * On a slow link, etcd's answer about a lease can wait behind large responses for longer than the TTL. This renews
+   * overdue copies without that answer. The next regular renewal finds out if a copy or its original has ended.
+   */
+  async #bridgeLateAnswers(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const nowMs = performance.now();
+      const overdue = [...this.#copies].filter(
+        ([, { ttlMs, renewedMs, bridgedMs = renewedMs }]) => nowMs - bridgedMs > ttlMs / 2,
+      );
+      for (const [, copy] of overdue) copy.bridgedMs = nowMs;
+      for (let at = 0; at < overdue.length; at += renewalsMax) {
+        await this.#rstore.keepAliveAll(overdue.slice(at, at + renewalsMax).map(([id]) => id));
+      }
       await pause(tendEveryMs, undefined, { signal }).catch(() => {});
     }
   }
