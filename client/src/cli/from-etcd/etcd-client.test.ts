@@ -1,10 +1,12 @@
 import { once } from "node:events";
 import { createServer } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from "node:net";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
+import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { Auth, KV } from "@rstore/proto/etcd/rpc";
-import { expect, onTestFinished, test } from "vitest";
+import { Auth, KV, RangeResponseSchema } from "@rstore/proto/etcd/rpc";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { closedUrl } from "../../testing/client-harness.ts";
 import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 
@@ -78,6 +80,32 @@ test.each([
 test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %s)", async (user) => {
   const endpoints = [await listen(createTcpServer()), await new Member().start()];
   await expect(readerOf(endpoints.join(), { user })()).resolves.toBeDefined();
+});
+
+test("a call does not time out while its large response arrives", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const answer = create(RangeResponseSchema, { kvs: [{ value: new Uint8Array(200_000) }] });
+  const body = encodeEnvelope(0, toBinary(RangeResponseSchema, answer));
+  let requests = 0;
+  const server = createServer(async (request, response) => {
+    requests++;
+    response.setHeader("content-type", "application/grpc");
+    await new Promise((resolve) => response.write(body.subarray(0, 100_000), resolve));
+    // The client answers the ping after it has read the first half.
+    await new Promise((resolve) => request.stream.session!.ping(resolve));
+    if (requests === 1) vi.advanceTimersByTime(4_000);
+    response.addTrailers({ "grpc-status": "0" });
+    response.end(body.subarray(100_000));
+  });
+  await readerOf(await listen(server))();
+  expect(requests).toBe(1);
+});
+
+test("a call is not retried after the client was closed", async () => {
+  const server = createServer(() => client.close());
+  const client = clientOf([await listen(server), await new Member().start()].join());
+  await expect(readFrom(client)).rejects.toThrow();
 });
 
 test.each([

@@ -19,7 +19,10 @@ export interface EtcdOptions extends EtcdTlsFiles {
 
 /** Calls are retried for this long after the first successful one. */
 const patienceMs = 60_000;
+/** An attempt times out after this time, unless large responses are arriving. */
 const attemptMaxMs = 30_000;
+/** An attempt times out after this time in any case. */
+const transferMaxMs = 30 * 60_000;
 const retryMs = 250;
 /** Bounds the memory for one response. */
 const answerMaxBytes = 64 * 1024 * 1024;
@@ -32,6 +35,11 @@ export class AnswerTooLargeError extends Error {}
 
 interface Answer {
   readonly header?: { readonly clusterId: bigint } | undefined;
+}
+
+export interface CallOptions {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
 }
 
 interface Member {
@@ -52,6 +60,7 @@ export class EtcdClient {
   #token: string | undefined;
   #login: Promise<void> | undefined;
   #hasAnswered = false;
+  #isClosed = false;
   #clusterId: bigint | undefined;
 
   constructor(options: EtcdOptions) {
@@ -103,16 +112,18 @@ export class EtcdClient {
   }
 
   /** Retries a read until an endpoint answers it, or the deadline has passed and each endpoint was tried. */
-  async call<T extends Answer>(read: (options: { readonly timeoutMs: number }) => Promise<T>): Promise<T> {
-    const endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#timeoutMs);
+  async call<T extends Answer>(read: (options: CallOptions) => Promise<T>): Promise<T> {
+    let endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#timeoutMs);
     for (let attempt = 1; ; attempt++) {
       const member = this.#member;
       try {
         await this.#maybeAuthenticate();
         const isUntried = attempt <= this.#members.length;
         const leftMs = Math.max(isUntried ? this.#timeoutMs : retryMs, endMs - performance.now());
-        // gRPC has no fractions of a millisecond.
-        const answer = await read({ timeoutMs: Math.ceil(Math.min(leftMs, attemptMaxMs)) });
+        const answer = await attemptAt(member, Math.min(leftMs, attemptMaxMs), read, () => {
+          // A long transfer leaves time for retries. Only the first one does, so that they end.
+          if (attempt === 1) endMs = performance.now() + patienceMs;
+        });
         this.#hasAnswered = true;
         this.#checkCluster(member, answer);
         return answer;
@@ -122,13 +133,19 @@ export class EtcdClient {
     }
   }
 
+  /** Returns a function that tells whether large responses have been arriving at any endpoint since its last call. */
+  trafficMeter(): () => boolean {
+    const meters = this.#members.map(({ session }) => session.trafficMeter());
+    return () => meters.map((isBusy) => isBusy()).includes(true);
+  }
+
   /** Resolves when a failed watch may be retried. Rejects if a retry is useless. */
   recover(thrown: unknown, endMs: number): Promise<void> {
     return this.#recover(thrown, this.#watched ?? this.#member, endMs);
   }
 
   async #recover(thrown: unknown, failed: Member, endMs: number): Promise<void> {
-    if (!(thrown instanceof ConnectError)) throw thrown;
+    if (!(thrown instanceof ConnectError) || this.#isClosed) throw thrown;
     const { code, rawMessage } = thrown;
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
@@ -183,7 +200,9 @@ export class EtcdClient {
     throw new CliError(exitCodes.error, message);
   }
 
+  /** Pending calls fail without a retry, which would open a new connection. */
   close(): void {
+    this.#isClosed = true;
     for (const { session } of this.#members) session.close();
   }
 
@@ -198,13 +217,37 @@ export class EtcdClient {
 
   async #authenticate(): Promise<void> {
     const auth = createClient(Auth, this.#member.transport);
+    const logIn = (options: CallOptions) => auth.authenticate(this.#user!, options);
     try {
-      this.#token = (await auth.authenticate(this.#user!, { timeoutMs: this.#timeoutMs })).token;
+      this.#token = (await attemptAt(this.#member, this.#timeoutMs, logIn)).token;
     } catch (error) {
       if (!ConnectError.from(error).rawMessage.includes("authentication is not enabled")) throw error;
       // As etcdctl does, continue without a token.
       this.#token = "";
     }
+  }
+}
+
+/**
+ * Makes one call. On a slow link its response may be large, or wait behind large ones, so the timeout begins again while
+ * such responses arrive.
+ */
+async function attemptAt<T>(
+  { session }: Member,
+  timeoutMs: number,
+  call: (options: CallOptions) => Promise<T>,
+  onProlonged?: () => void,
+): Promise<T> {
+  const ending = new AbortController();
+  const isBusy = session.trafficMeter();
+  const timer = setInterval(() => {
+    if (isBusy()) onProlonged?.();
+    else ending.abort(new ConnectError("the operation timed out", Code.DeadlineExceeded));
+  }, timeoutMs);
+  try {
+    return await call({ timeoutMs: transferMaxMs, signal: ending.signal });
+  } finally {
+    clearInterval(timer);
   }
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { EtcdClient } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 
-test("pages become smaller after a timeout, and stay small enough for a slow link", async () => {
+test("pages become smaller after a timeout, and stay small", async () => {
   const value = new Uint8Array(100_000);
   const stored = Array.from({ length: 200 }, (_, index) => ({ key: Uint8Array.of(index), value, lease: 0n }));
   let timeouts = 0;

@@ -2,7 +2,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import type { KeyValue } from "@rstore/proto/etcd/kv";
 import type { RangeResponse } from "@rstore/proto/etcd/rpc";
 import { keyAfter, prefixEnd } from "../../bytes.ts";
-import { AnswerTooLargeError, type EtcdClient } from "./etcd-client.ts";
+import { AnswerTooLargeError, type CallOptions, type EtcdClient } from "./etcd-client.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
 
 /** Target size of a page. */
@@ -96,11 +96,11 @@ export class EtcdRange {
     keysMax: number,
   ): Promise<RangeResponse> {
     let limit = keysMax;
-    const read = async (options: { readonly timeoutMs: number }): Promise<RangeResponse> => {
+    const read = async (options: CallOptions): Promise<RangeResponse> => {
       try {
         return await this.client.kv.range({ ...range, limit: BigInt(limit) }, options);
       } catch (error) {
-        // The link may be too slow for the page, and the deadline leaves time for only one retry.
+        // etcd may be too slow for the page, and the deadline leaves time for only one retry.
         if (ConnectError.from(error).code === Code.DeadlineExceeded) {
           limit = 1;
           this.#pageBytes = pageSlowBytes;

@@ -11,6 +11,8 @@ import { Code, ConnectError } from "@connectrpc/connect";
 /** etcd closes connections that are pinged more than once in 5 s. */
 const pingEveryMs = 10_000;
 const windowBytes = 4 * 1024 * 1024;
+/** More than the answers to pings and progress requests add up to in a minute. */
+const busyBytes = 32 * 1024;
 
 /** Session manager for Connect's transport: one HTTP/2 connection, which is replaced after it closes. */
 export class EtcdSession {
@@ -40,8 +42,20 @@ export class EtcdSession {
     this.#isHeard = true;
   }
 
+  /** Returns a function that tells whether large responses have been arriving since its last call. */
+  trafficMeter(): () => boolean {
+    const bytesRead = (): number => this.#usable()?.socket.bytesRead ?? 0;
+    let last = bytesRead();
+    return () => {
+      const before = last;
+      last = bytesRead();
+      return last - before >= busyBytes;
+    };
+  }
+
   close(): void {
-    this.#session?.destroy();
+    // Without an error, a pending call would wait for its timeout.
+    this.#session?.destroy(new ConnectError("the connection was closed", Code.Canceled));
   }
 
   #usable(): ClientHttp2Session | undefined {
