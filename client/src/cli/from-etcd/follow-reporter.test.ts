@@ -3,21 +3,26 @@ import type { Follower } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
 
 /** The report about a quiet etcd, for one state of the follower in each interval. */
-function linesFor(states: readonly Partial<Follower>[]): string[] {
+function linesFor(states: readonly Partial<Follower>[], intervalMs = 11_000): string[] {
   vi.useFakeTimers({ toFake: ["performance"] });
+  vi.advanceTimersByTime(60_000);
   onTestFinished(() => void vi.useRealTimers());
   const follower = { newest: 5n, behind: 0n, changes: 0 };
   const lines: string[] = [];
   const report = followReporter(follower as Follower, (line) => lines.push(line));
   for (const state of states) {
     Object.assign(follower, { behind: 0n, problem: undefined }, state);
-    vi.advanceTimersByTime(11_000);
+    vi.advanceTimersByTime(intervalMs);
     report();
   }
   return lines;
 }
 
 const caughtUp = "etcd is at revision 5; rstore is 0 behind; 0 changes copied";
+
+test("there is no report at the start, when the follower knows only the revision of the copy", () => {
+  expect(linesFor([{}], 0)).toEqual([]);
+});
 
 test("the report says once that a quiet etcd answers again", () => {
   const lines = linesFor([{}, { problem: "no leader" }, {}, {}]);

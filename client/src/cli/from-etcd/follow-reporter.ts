@@ -6,7 +6,8 @@ const reportEveryMs = 10_000;
 
 /** Returns a function that prints how far a follower is behind. It prints only news, at most once in an interval. */
 export function followReporter(follower: Follower, print: (text: string) => void): () => void {
-  let reported = { atMs: 0, revision: 0n, isCaughtUp: true };
+  // At first the follower knows only the revision of the copy, which may be minutes old.
+  let reported = { atMs: performance.now(), revision: 0n, isCaughtUp: true };
   return () => {
     const nowMs = performance.now();
     const { newest, behind, changes, problem } = follower;

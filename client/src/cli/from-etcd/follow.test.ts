@@ -15,6 +15,7 @@ function etcdWith(watch: Watch, reads: object = {}): EtcdRange {
   let attempts = 0;
   const client = {
     watch: (requests: AsyncIterable<unknown>) => watch(requests, ++attempts),
+    trafficMeter: () => () => true,
     async recover(error: unknown, endMs: number): Promise<void> {
       if (ConnectError.from(error).code !== Code.Unavailable || performance.now() > endMs) throw error;
     },
@@ -144,6 +145,19 @@ test("a follower that writes one change is one revision behind, also after revis
   await run;
   expect(follower.behind).toBe(0n);
 });
+
+test("a follower on a full link counts the revisions that its watch has not reported yet", async () => {
+  const watch: Watch = async function* (requests) {
+    yield* [createdAt(2n), putAt(3n)];
+    for await (const _ of requests);
+  };
+  const follower = followerOf(etcdWith(watch, { revision: async () => 50n }), 2n);
+  await follower.run(
+    () => undefined,
+    () => follower.newest === 50n,
+  );
+  expect(follower.behind).toBe(47n);
+}, 30_000);
 
 test("without progress answers, a follower ends when the last revisions changed none of its keys", async () => {
   let reads = 0;

@@ -14,6 +14,8 @@ import type { Change } from "./mirror.ts";
 const progressEveryMs = 250;
 /** A watch that has not advanced for this long may get no answers to its progress requests. */
 const stalledMs = 2_000;
+/** Interval in which a follower checks whether its watch is busy. */
+const backlogEveryMs = 5_000;
 /** Reconnects are tried for this long after a failure. A quiet etcd may send nothing for hours before it. */
 const patienceMs = 60_000;
 
@@ -30,7 +32,10 @@ export class Follower {
   #received: bigint;
   /** The value of `#received` when the window was last found idle. */
   #written: bigint;
-  #newest: bigint;
+  /** The newest revision in a message of the watch. */
+  #seen: bigint;
+  /** The revision of etcd by a read, while the watch is busy. Otherwise 0n. */
+  #polled = 0n;
   /**
    * Revision of the last message if it answered a progress request: all changes up to it were sent. Before 3.4.25 and
    * 3.5.8, etcd may send some later, so the revision counts only if no change comes before the next answer.
@@ -44,7 +49,7 @@ export class Follower {
     this.#window = window;
     this.#received = revision;
     this.#written = revision;
-    this.#newest = revision;
+    this.#seen = revision;
   }
 
   /** Number of changes received. Several changes of a key in one message count once. */
@@ -59,8 +64,8 @@ export class Follower {
 
   /** Number of revisions that rstore lacks. */
   get behind(): bigint {
-    if (this.#window.isIdle) return this.#newest - this.#received;
-    return this.#newest - BigInt(Math.max(Number(this.#written), this.#window.doneLine));
+    if (this.#window.isIdle) return this.newest - this.#received;
+    return this.newest - BigInt(Math.max(Number(this.#written), this.#window.doneLine));
   }
 
   /** Why etcd does not answer at the moment. */
@@ -70,7 +75,7 @@ export class Follower {
 
   /** The newest known revision of etcd. */
   get newest(): bigint {
-    return this.#newest;
+    return this.#polled > this.#seen ? this.#polled : this.#seen;
   }
 
   /**
@@ -81,6 +86,7 @@ export class Follower {
     const ending = new AbortController();
     // A failure ends the watch first, which may still add changes to the window.
     this.#skipQuietRevisions(until, ending.signal).catch((error: unknown) => ending.abort(error));
+    void this.#pollWhileBusy(ending.signal);
     try {
       const hasFailed = (): boolean => ending.signal.aborted || this.#window.failedLine !== undefined;
       await this.#follow(until, () => hasFailed() || isOver());
@@ -105,6 +111,17 @@ export class Follower {
       if ((await this.#range.revision()) < to) continue;
       const isQuiet = await isEmpty(this.#range.changes(from, to));
       if (isQuiet && from === this.#received) this.#received = to;
+    }
+  }
+
+  /** The messages of a watch on a full link are old, and so are their revisions. */
+  async #pollWhileBusy(signal: AbortSignal): Promise<void> {
+    const isBusy = this.#range.client.trafficMeter();
+    for (;;) {
+      await pause(backlogEveryMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      // The watch reports failures of etcd.
+      this.#polled = isBusy() ? await this.#range.revision().catch(() => 0n) : 0n;
     }
   }
 
@@ -159,7 +176,7 @@ export class Follower {
     }
     const revision = header?.revision ?? 0n;
     if (created && revision < this.#received) await this.#checkHistory();
-    if (revision > this.#newest) this.#newest = revision;
+    if (revision > this.#seen) this.#seen = revision;
     if (this.#window.isIdle) this.#written = this.#received;
     for (const { kv, isDeleted } of newestOfEach(events, until)) {
       this.#changes++;
