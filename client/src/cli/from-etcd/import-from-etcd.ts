@@ -309,7 +309,10 @@ class EtcdImport {
     const { context, leases, mirror } = this.#parts;
     // The comparison finds the keys of leases that were lost before it.
     leases.takeLost();
-    const { keys, different, kept, queues } = await mirror.compare(revision);
+    const bar = new ProgressBar(context.io, "comparing");
+    const { keys, different, kept, queues } = await mirror
+      .compare(revision, (done, total) => bar.show(done, total))
+      .finally(() => bar.clear());
     this.#total.keys = keys;
     if (different.count > 0) {
       const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again`;

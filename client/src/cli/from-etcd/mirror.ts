@@ -145,12 +145,14 @@ export class Mirror {
   }
 
   /** Finds keys that differ from etcd at a revision. Ignores keys of one side whose lease etcd does not have now. */
-  async compare(revision: bigint): Promise<Comparison> {
+  async compare(revision: bigint, shown: (keys: number, total: number) => void): Promise<Comparison> {
     const { destination } = this.#options;
     const [different, kept, queues] = [new KeyList(), new KeyList(), new QueueOrder()];
     const hasEnded = this.#endedLeases();
     let keys = 0;
-    for await (const sides of this.#sides(revision, {})) {
+    let total = 0;
+    for await (const sides of this.#sides(revision, { counted: (count) => (total = count) })) {
+      shown(keys, total);
       const { key, left, right } = sides;
       if (isSame(sides)) {
         keys++;
