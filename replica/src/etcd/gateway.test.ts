@@ -135,11 +135,14 @@ it("serves the probes of etcd 3.6 with their parameters", async () => {
   );
 });
 
-it.each(["/", "/health", "/readyz"])("answers OPTIONS %s, the default check of HAProxy", async (path) => {
-  const { status, headers } = await fetch(`${etcd.baseUrl}${path}`, { method: "OPTIONS" });
-  expect(status).toBe(200);
-  expect(headers.has("access-control-allow-origin")).toBe(false);
-});
+it.each(["/", "/health", "/readyz", "/v3/kv/range"])(
+  "answers OPTIONS %s, the default check of HAProxy",
+  async (path) => {
+    const { status, headers } = await fetch(`${etcd.baseUrl}${path}`, { method: "OPTIONS" });
+    expect(status).toBe(200);
+    expect(headers.has("access-control-allow-origin")).toBe(false);
+  },
+);
 
 it("serves its memory use as a metric for `etcdctl check datascale`", async () => {
   const answer = await fetch(`${etcd.baseUrl}/metrics`);

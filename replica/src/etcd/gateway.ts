@@ -102,7 +102,7 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
     const post = posts.get(path.replace(/^\/v3beta\//, "/v3/"));
     const get = gets.get(path);
     // HAProxy checks with OPTIONS by default, and etcd answers it with 200 in every state.
-    if (request.method === "OPTIONS" && (get !== undefined || path === "/")) {
+    if (request.method === "OPTIONS" && (get !== undefined || post !== undefined || path === "/")) {
       refuseBody(request, response);
       sendAnswer(response, jsonAnswer(200, {}), false);
       return true;
