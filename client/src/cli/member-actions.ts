@@ -159,7 +159,9 @@ async function newcomerAt(
 function memberFrom(list: MemberList, text: string): Member {
   const member = findMember(list, text);
   if (member !== undefined) return member;
-  const known = list.members.map(({ id, name }) => `${idText(id)} (${name})`).join(", ");
+  const known = list.members
+    .map(({ id, name, peerUrl }) => `${idText(id)} (${name}) at ${peerUrl}`)
+    .join(", ");
   throw new CliError(exitCodes.usage, `"${text}" does not name exactly one member; the members are ${known}`);
 }
 
@@ -168,17 +170,13 @@ export async function invite(context: CommandContext, ttlMs: number): Promise<vo
   const digest = createHash("sha256").update(token).digest();
   const isNeeded = await context.withClient(async (client) => {
     const peerUrl = await leaderPeerUrl(client);
-    try {
-      return await withMembershipClient(
-        peerUrl,
-        (leader) => leader.invite(digest, ttlMs),
-        peerOptions(context),
-      );
-    } catch (error) {
-      if (!(error instanceof RstoreError) || !error.message.includes("answered HTTP 404")) throw error;
-      const message = `the leader at ${peerUrl} does not know invitations (HTTP 404). If it has version 0.1.0, add the replica with \`rstore member add\``;
-      throw new CliError(exitCodeFrom(error), message, { cause: error });
+    const options = peerOptions(context);
+    const { version } = await askIdentity(peerUrl, options);
+    if (version === "0.1.0") {
+      const message = `the leader at ${peerUrl} has version 0.1.0, which has no invitations: add the replica with \`rstore member add\``;
+      throw new CliError(exitCodes.error, message);
     }
+    return withMembershipClient(peerUrl, (leader) => leader.invite(digest, ttlMs), options);
   });
   if (!isNeeded)
     context.progress("note: other replicas may join without a token, until --join-access is invited");

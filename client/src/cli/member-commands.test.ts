@@ -1,11 +1,8 @@
-import { once } from "node:events";
-import { createServer } from "node:http2";
-import type { AddressInfo } from "node:net";
 import { create } from "@bufbuild/protobuf";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore/proto/rstore/v1/membership";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 
@@ -294,11 +291,15 @@ test("a transfer of leadership without an answer is not called a write of a key"
   expect(moved.stderr).not.toContain("read the key");
 });
 
+test("a name that two members have is refused with their ids and peer URLs", async () => {
+  members[1] = voter(2n, "c", "http://b:1");
+  const { code, stderr } = await runCli(["--endpoints", leader.url, "member", "remove", "c"]);
+  expect([code, changes]).toEqual([2, []]);
+  expect(stderr).toContain("0000000000000002 (c) at http://b:1, 0000000000000003 (c) at http://c:1");
+});
+
 test("member invite says that a leader of version 0.1.0 has no invitations", async () => {
-  const old = createServer((_, response) => response.writeHead(404).end()).listen(0, "127.0.0.1");
-  onTestFinished(() => void old.close());
-  await once(old, "listening");
-  members[0] = voter(1n, "a", `http://127.0.0.1:${(old.address() as AddressInfo).port}`);
+  leader.hooks.membership = { getIdentity: () => ({ version: "0.1.0" }) };
   const { code, stderr } = await runCli(["--endpoints", leader.url, "member", "invite"]);
   expect(code).not.toBe(0);
   expect(stderr).toMatch(/version 0\.1\.0.*rstore member add/);
