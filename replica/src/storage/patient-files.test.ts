@@ -60,7 +60,7 @@ it("the log waits for its next segment while too many files are open", async () 
   expect(notes[0]).toContain("too many files are open");
 });
 
-it("the replica ends with the cause if it lasts", async () => {
+it("the replica ends and names the cause if too many files stay open", async () => {
   const { fatal } = await fillSegments((_, callback) => {
     setImmediate(callback);
     return () => {};
@@ -68,7 +68,7 @@ it("the replica ends with the cause if it lasts", async () => {
   expect(fatal.map(({ message }) => message)).toEqual([expect.stringContaining("too many open files")]);
 });
 
-it("the machine reports that it waits until the file is open", async () => {
+it("isWaiting is true only while an operation waits because too many files are open", async () => {
   const waiting: boolean[] = [];
   const machine = withPatience(
     crowdedMachine(),

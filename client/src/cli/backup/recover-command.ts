@@ -154,7 +154,7 @@ async function planText({ id, chosen, survivors }: RecoveryPlan): Promise<string
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
-    `Plan ${id}: found a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
+    `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
     `Whatever members ${lost.join(" and ")} acknowledged after that is lost, and nobody can say what it was.`,
     "If one of their disks can be brought back, do that instead. Otherwise make sure that they never start again, and run",
     `  $ rstore recover ${survivors.map(({ dataDir }) => dataDir).join(" ")} --data-dir <empty folder> --confirm ${id}`,
