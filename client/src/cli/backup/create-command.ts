@@ -25,6 +25,9 @@ import type { BackupTarget } from "./targets/target.types.ts";
 /** The check is rare, because S3 needs hundreds of requests to list a month of increments. */
 const CHECK_EVERY_MS = 600_000;
 
+/** Longer than the minute that a backup waits for an unreachable cluster, which has its own message. */
+const STALL_MS = 90_000;
+
 /** A second cluster is noticed within this time, also if increments are rare. */
 const CHOOSE_EVERY_MAX_MS = 60_000;
 
@@ -97,7 +100,13 @@ export async function runCreate(context: CommandContext, place: string, flags: C
 }
 
 function followOptions({ every, fullEvery, keep }: CreateFlags) {
-  return { everyMs: every, fullEveryMs: fullEvery, checkEveryMs: CHECK_EVERY_MS, keepMs: keep };
+  return {
+    everyMs: every,
+    fullEveryMs: fullEvery,
+    checkEveryMs: CHECK_EVERY_MS,
+    stallMs: STALL_MS,
+    keepMs: keep,
+  };
 }
 
 /** Runs until a signal arrives. */

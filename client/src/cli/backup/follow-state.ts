@@ -7,7 +7,7 @@ export interface FollowReport {
   readonly newestTime: string | undefined;
   /** The newest revision in the backups. */
   readonly revision: number | undefined;
-  /** Why the last increment or the last full copy failed, or which cluster has no backups. */
+  /** Why the last increment or the last full copy failed or hangs, or which cluster has no backups. */
   readonly problem: string | undefined;
 }
 
@@ -15,6 +15,8 @@ export interface FollowReport {
 export class FollowState {
   /** Set while the endpoints belong to several clusters, of which only one is backed up. */
   clusterProblem: string | undefined;
+  /** Set while the current attempt makes no progress. */
+  stallProblem: string | undefined;
   /** Times of the oldest full copies, by cluster. */
   #oldestMs: ReadonlyMap<string, number> = new Map();
   #newest: { readonly clusterId: string; readonly revision: number; readonly timeMs: number } | undefined;
@@ -57,7 +59,7 @@ export class FollowState {
       oldestTime: oldestMs === undefined ? undefined : new Date(oldestMs).toISOString(),
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,
-      problem: this.#problem ?? this.#copyProblem ?? this.clusterProblem,
+      problem: this.stallProblem ?? this.#problem ?? this.#copyProblem ?? this.clusterProblem,
     };
   }
 }

@@ -51,13 +51,19 @@ class MemoryTarget implements BackupTarget {
   lostRevision = 0;
   /** Full copies fail while there are more backups than this. */
   room = Number.POSITIVE_INFINITY;
+  /** While this is set, the target looks empty and refuses new backups with the error that it returns. */
+  missingVolume: (() => Error) | undefined;
+  /** New backups wait for this. */
+  answers: Promise<void> = Promise.resolve();
 
   async list(): Promise<readonly BackupEntry[]> {
-    return this.entries;
+    return this.missingVolume === undefined ? this.entries : [];
   }
 
   async create(entry: Omit<BackupEntry, "name" | "bytes">) {
     const name = `${entry.afterRevision}-${entry.revision}`;
+    await this.answers;
+    if (this.missingVolume !== undefined) throw this.missingVolume();
     if (entry.afterRevision === 0 && this.entries.length > this.room)
       throw new BackupError("the disk is full");
     const commit = async (): Promise<void> => void this.entries.push({ ...entry, name, bytes: 1 });
@@ -65,7 +71,7 @@ class MemoryTarget implements BackupTarget {
   }
 
   has({ revision }: Pick<BackupEntry, "revision">): boolean {
-    return revision !== this.lostRevision;
+    return this.missingVolume === undefined && revision !== this.lostRevision;
   }
 
   async *read(): AsyncGenerator<Uint8Array> {}
@@ -91,6 +97,7 @@ async function follow(
     keepMs = undefined as number | undefined,
     checkEveryMs = 3_600_000,
     everyMs = 1,
+    stallMs = 3_600_000,
   } = {},
 ) {
   const client = clientOf([await replica({ readBackup: (request) => source.readBackup(request) })]);
@@ -101,6 +108,7 @@ async function follow(
     everyMs,
     checkEveryMs,
     fullEveryMs,
+    stallMs,
     keepMs,
     key: undefined,
     compression: "none",
@@ -299,6 +307,36 @@ it("the state shows no problem when a missing volume is back and increments cont
   await eventually(() => expect(state.report.problem).toBe("the disk is full"));
   target.lostRevision = 0;
   await eventually(() => expect(target.names).toEqual(["5-10"]));
+  await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
+});
+
+it("a missing volume is reported once, and the state has the oldest time when the volume is back", async () => {
+  const source = new Source();
+  const { target, said, state } = await follow(source, 3_600_000);
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  const { oldestTime } = state.report;
+  const draws = ["f3fa1cd1", "66f58b7c", "554ddf91"];
+  target.missingVolume = () => new BackupError(`can't open .unfinished-${draws[source.copiesBegun % 3]}`);
+  await eventually(() => expect(source.copiesBegun).toBeGreaterThan(10));
+  expect(said).toEqual([expect.stringContaining("is gone"), expect.stringContaining("can't open")]);
+  target.missingVolume = undefined;
+  source.revision = 11;
+  await eventually(() => expect(state.report.revision).toBe(11));
+  expect(state.report.oldestTime).toBe(oldestTime);
+});
+
+it("a target that does not answer is reported until the backup continues", async () => {
+  const target = new MemoryTarget();
+  let answer = (): void => {};
+  target.answers = new Promise((resolve) => {
+    answer = resolve;
+  });
+  const options = { target, everyMs: 86_400_000, stallMs: 1 };
+  const { said, state } = await follow(new Source(), 86_400_000, Date.now(), options);
+  ends.push(answer);
+  await eventually(() => expect(state.report.problem).toContain("check that memory answers"));
+  expect(said).toEqual([state.report.problem]);
+  answer();
   await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
 });
 

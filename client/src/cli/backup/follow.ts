@@ -10,6 +10,7 @@ import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup
 import type { FollowState } from "./follow-state.ts";
 import { keptSince, outdated } from "./outdated.ts";
 import { backupsOf, newestReached } from "./plan-restore.ts";
+import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -18,6 +19,8 @@ export interface FollowOptions extends Omit<CreateOptions, "after"> {
   readonly fullEveryMs: number;
   /** How often the target is listed, to notice that somebody has deleted backups. */
   readonly checkEveryMs: number;
+  /** An attempt that makes no progress for this long is reported as a problem. */
+  readonly stallMs: number;
   /** Undefined: nothing is deleted. */
   readonly keepMs: number | undefined;
   readonly created: (entry: BackupEntry) => Promise<void>;
@@ -46,23 +49,36 @@ export class Follower {
   readonly #options: FollowOptions;
   /** The backup that the next increment continues. */
   #last: BackupEntry | undefined;
-  /** When the next full copy begins, by the clock of this process, which is never set back. */
+  /** When the next full copy is due, as a value of `performance.now()`. */
   #copyDueMs = 0;
-  /** When the target is listed next, by the same clock. */
+  /** When the next check for deleted backups is due, as a value of `performance.now()`. */
   #checkDueMs = 0;
   /** Set while a full copy is written. */
   #copying: Promise<void> | undefined;
-  /** Whether a backup before the last one is missing. The next full copy ends that. */
+  /** Whether a backup before the last one is missing. The next full copy resets this. */
   #hasGap = false;
-  /** The state without keys and leases in the last backup. */
+  /** The hash of the last increment's sections, such as users and roles. It omits keys and leases. */
   #digest = "";
   /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
   readonly #reportedMs = new Map<string, number>();
+  readonly #stall: StallTimer;
 
   constructor(client: Client, target: BackupTarget, options: FollowOptions) {
     this.#client = client;
     this.#target = target;
-    this.#options = options;
+    const { state, stallMs, say, progress } = options;
+    const problem = `the backup has made no progress for ${stallMs / 1000} s: check that ${target.name} answers`;
+    this.#stall = new StallTimer(stallMs, (isStalled) => {
+      state.stallProblem = isStalled ? problem : undefined;
+      if (isStalled) say(problem);
+    });
+    this.#options = {
+      ...options,
+      progress: (bytes) => {
+        this.#stall.progressed();
+        progress?.(bytes);
+      },
+    };
   }
 
   /** `last` is the newest backup in the target, and `fullMs` the time of the newest full copy. */
@@ -74,7 +90,7 @@ export class Follower {
     this.#checkDueMs = performance.now() + checkEveryMs;
     await Promise.all([
       this.#repeat("backup", async (nextMs) => {
-        await this.#step();
+        await this.#stall.during(() => this.#step());
         return nextMs;
       }),
       this.#repeat("full copy", () => this.#copyIfNeeded()),
@@ -176,7 +192,7 @@ export class Follower {
     const options: CreateOptions = { ...this.#options, after };
     // Somebody has removed it, or the volume is not mounted any more.
     if ((await this.#target.has?.(after)) === false) {
-      options.say(
+      this.#sayRarely(
         `the backup of revision ${after.revision} is gone from ${this.#target.name}: making a full copy`,
       );
       return undefined;
@@ -197,7 +213,9 @@ export class Follower {
       return entry;
     } catch (error) {
       if (!needsFullCopy(error)) throw error;
-      options.say(`no changes can follow revision ${after.revision} (${error.message}): making a full copy`);
+      this.#sayRarely(
+        `no changes can follow revision ${after.revision} (${error.message}): making a full copy`,
+      );
       return undefined;
     }
   }
@@ -206,6 +224,8 @@ export class Follower {
   async #tidy(): Promise<void> {
     const { keepMs, state } = this.#options;
     const entries = await this.#target.list();
+    // A volume that is not mounted looks empty, and its backups are there again when it is back.
+    if (entries.length === 0) return;
     state.listed(entries);
     if (keepMs === undefined) return;
     const own = entries.filter(({ clusterId }) => clusterId === this.#last?.clusterId);
@@ -214,6 +234,7 @@ export class Follower {
     for (const entry of leaving.reverse()) {
       await this.#target.delete(entry.name);
       left.delete(entry);
+      this.#stall.progressed();
     }
     state.listed([...left]);
   }
@@ -224,19 +245,24 @@ export class Follower {
     // A full copy in place of an increment counts as a backup, so the next increment clears its failure.
     if (what === "backup") this.#options.state.failed(text);
     else this.#options.state.copyFailed(text);
-    const nowMs = performance.now();
-    for (const [kind, atMs] of this.#reportedMs) {
-      if (nowMs - atMs >= REPORT_EVERY_MS) this.#reportedMs.delete(kind);
-    }
-    // The names of files have numbers that differ in each attempt.
-    const kind = text.replace(/\d+/g, "");
-    if (this.#reportedMs.has(kind)) return;
-    this.#reportedMs.set(kind, nowMs);
     const last =
       this.#last === undefined
         ? "there is none yet"
         : `the last ${what === "backup" ? "one" : "backup"} has revision ${this.#last.revision}`;
-    this.#options.say(`no ${what} (${last}): ${text}. Trying again`);
+    this.#sayRarely(`no ${what} (${last}): ${text}. Trying again`, text);
+  }
+
+  /** Omits the line if a line with the same cause was printed within REPORT_EVERY_MS. */
+  #sayRarely(line: string, cause: string = line): void {
+    const nowMs = performance.now();
+    for (const [kind, atMs] of this.#reportedMs) {
+      if (nowMs - atMs >= REPORT_EVERY_MS) this.#reportedMs.delete(kind);
+    }
+    // The names of files have decimal and hexadecimal numbers that differ in each attempt.
+    const kind = cause.replace(/\w*\d\w*/g, "");
+    if (this.#reportedMs.has(kind)) return;
+    this.#reportedMs.set(kind, nowMs);
+    this.#options.say(line);
   }
 }
 

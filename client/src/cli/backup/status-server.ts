@@ -64,6 +64,6 @@ function metricsText({ oldestTime, newestTime, revision, problem }: FollowReport
       seconds(oldestTime),
     ),
     gauge("rstore_backup_revision", "The newest revision in the backups.", revision ?? 0),
-    gauge("rstore_backup_failing", "1 if the last attempt failed.", problem === undefined ? 0 : 1),
+    gauge("rstore_backup_failing", "1 if the last attempt failed or hangs.", problem === undefined ? 0 : 1),
   ].join("\n");
 }

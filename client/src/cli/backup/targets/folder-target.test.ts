@@ -23,9 +23,9 @@ it("two processes with the same id never write into one file", async () => {
   const [first, second] = [await target.create(entry), await target.create(entry)];
   await first.write(Buffer.from("first"));
   await second.write(Buffer.from("2nd"));
-  expect(target.has(entry)).toBe(false);
+  expect(await target.has(entry)).toBe(false);
   await first.commit();
-  expect(target.has(entry)).toBe(true);
+  expect(await target.has(entry)).toBe(true);
   expect(await readAll(target)).toBe("first");
   await second.abort();
   expect(await readAll(target)).toBe("first");

@@ -1,5 +1,4 @@
-import { existsSync } from "node:fs";
-import { readdir, rm, stat } from "node:fs/promises";
+import { access, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
 import { CliError, exitCodes } from "../../exit-codes.ts";
@@ -59,8 +58,12 @@ export class FolderTarget implements BackupTarget {
     await rm(join(this.name, name), { force: true });
   }
 
-  has(entry: Omit<BackupEntry, "name" | "bytes">): boolean {
-    return existsSync(join(this.name, nameOf(entry)));
+  /** Not synchronous, because a mount that hangs would block the whole process. */
+  has(entry: Omit<BackupEntry, "name" | "bytes">): Promise<boolean> {
+    return access(join(this.name, nameOf(entry))).then(
+      () => true,
+      () => false,
+    );
   }
 
   async #removeAbandoned(): Promise<void> {
