@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -39,8 +39,18 @@ it("errors name the file", async () => {
   mkdirSync(join(target.name, name));
   await expect(readAll(target)).rejects.toThrow(`${name} can't be read`);
   await expect(sink.commit()).rejects.toThrow(`${name} can't be written`);
+  await expect(target.delete(name)).rejects.toThrow(`${name} can't be deleted`);
   await sink.abort();
   expect(readdirSync(target.name)).toEqual([name]);
+});
+
+it("an abandoned file that can't be deleted does not prevent a backup", async () => {
+  const target = targetForTest();
+  const abandoned = join(target.name, ".unfinished-1");
+  mkdirSync(abandoned);
+  utimesSync(abandoned, 0, 0);
+  await (await target.create(entry)).commit();
+  expect(await target.has(entry)).toBe(true);
 });
 
 it("a backup that can't be looked at is not left out of the list, which a restore relies on", async () => {

@@ -1,4 +1,4 @@
-import { access, readdir, rm, stat } from "node:fs/promises";
+import { access, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
 import { CliError, exitCodes } from "../../exit-codes.ts";
@@ -55,7 +55,12 @@ export class FolderTarget implements BackupTarget {
   }
 
   async delete(name: string): Promise<void> {
-    await rm(join(this.name, name), { force: true });
+    const path = join(this.name, name);
+    // `rm` would report a missing permission as "not a directory".
+    await unlink(path).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === "ENOENT") return;
+      throw new BackupError(`${path} can't be deleted: ${cause.message}`, { cause });
+    });
   }
 
   /** Not synchronous, because a mount that hangs would block the whole process. */
@@ -71,7 +76,9 @@ export class FolderTarget implements BackupTarget {
       if (!name.startsWith(PART_PREFIX)) continue;
       const path = join(this.name, name);
       const found = await stat(path).catch(() => undefined);
-      if (found !== undefined && Date.now() - found.mtimeMs > ABANDONED_MS) await rm(path, { force: true });
+      if (found === undefined || Date.now() - found.mtimeMs <= ABANDONED_MS) continue;
+      // The file may belong to another user. That must not prevent the backup.
+      await unlink(path).catch(() => {});
     }
   }
 }
