@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { type Client, PrefixCache, Queue, textFrom } from "./index.ts";
+import { type Client, PrefixCache, Queue, RstoreError, textFrom } from "./index.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { clientOf, replica } from "./testing/client-harness.ts";
-import type { KeyValue, Txn } from "./types.ts";
+import type { KeyValue, LeaseOptions, Txn } from "./types.ts";
 
 const keys = ["a", "b", "c"];
 
@@ -24,7 +24,7 @@ function textsOf(keyValues: readonly KeyValue[]): string {
   return keyValues.map(({ value }) => textFrom(value)).join();
 }
 
-test("each job of a queue has the bytes that its buffer had at the push", async () => {
+test("push copies each job, so the caller can reuse the buffer", async () => {
   const jobs: string[] = [];
   const txn = async ({ success = [] }: Txn) => {
     for (const job of success) if (job.type === "put") jobs.push(textFrom(job.value as Uint8Array));
@@ -35,20 +35,20 @@ test("each job of a queue has the bytes that its buffer had at the push", async 
   expect(jobs).toEqual(keys);
 });
 
-test("a transaction reads the keys that the buffer had at each call", async () => {
+test("tx.getText and tx.list copy their argument, so the caller can reuse the buffer", async () => {
   const client = await newClient();
   expect(await client.transact((tx) => withOneBuffer((key) => tx.getText(key)))).toEqual(keys);
   const lists = await client.transact((tx) => withOneBuffer((prefix) => tx.list(prefix)));
   expect(lists.map(textsOf)).toEqual(keys);
 });
 
-test("a scan reads the prefix that the buffer had at the call", async () => {
+test("scan copies its prefix, so the caller can reuse the buffer", async () => {
   const client = await newClient();
   const firsts = await withOneBuffer((prefix) => client.scan({ prefix }).next());
   expect(firsts.map(({ value }) => value && textFrom(value.key))).toEqual(keys);
 });
 
-test("a read in pages keeps the end that the buffer had at the first page", async () => {
+test("rangePages ignores a change of the rangeEnd buffer during the loop", async () => {
   const client = await newClient();
   const rangeEnd = Buffer.from("c");
   const read: KeyValue[] = [];
@@ -59,14 +59,14 @@ test("a read in pages keeps the end that the buffer had at the first page", asyn
   expect(textsOf(read)).toBe("a,b");
 });
 
-test("a delete in pages keeps the end that the buffer had at the first page", async () => {
+test("deletePages ignores a change of the rangeEnd buffer during the loop", async () => {
   const client = await newClient();
   const rangeEnd = Buffer.from("c");
   for await (const _step of client.deletePages({ key: "a", rangeEnd })) rangeEnd.fill("z");
   expect(textsOf((await client.range()).keyValues)).toBe("c");
 });
 
-test("each cache keeps the listener that its options had at the call", async () => {
+test("PrefixCache.open copies its options, so the caller can reuse the object", async () => {
   const fake = await replica({ watch: async function* () {} });
   const client = clientOf([fake]);
   await client.batch(keys.map((key) => ({ type: "put", key, value: key })));
@@ -78,4 +78,19 @@ test("each cache keeps the listener that its options had at the call", async () 
   });
   for (const cache of await Promise.all(opening)) cache.close();
   expect(heard.toSorted()).toEqual(keys);
+});
+
+test("take copies its options, so a retry uses the signal of the call", async () => {
+  const signals: unknown[] = [];
+  const lease = async ({ signal }: LeaseOptions) => {
+    signals.push(signal);
+    throw new RstoreError(signals.length === 1 ? "no-leader" : "closed", "no lease");
+  };
+  const store = { prefix: () => store, watch() {}, lease } as unknown as Keyspace;
+  const { signal } = new AbortController();
+  const options = { signal };
+  const taking = new Queue(store, "mail").take(() => {}, options);
+  options.signal = AbortSignal.abort();
+  await expect(taking).rejects.toMatchObject({ reason: "closed" });
+  expect(signals[1]).toBe(signal);
 });
