@@ -1,7 +1,9 @@
+import type { Readable } from "node:stream";
 import { exactArguments } from "./exact-arguments.ts";
 import { isUnderNohup } from "./nohup.ts";
 import { podVariables } from "./pod-access.ts";
 import { run } from "./program.ts";
+import { openStandardInput } from "./standard-input.ts";
 
 let endsWithOutput = true;
 let hasReportedOutput = false;
@@ -32,10 +34,12 @@ const throughNpm = process.env.npm_command !== undefined;
 // Set in process.env, so that child processes inherit them.
 Object.assign(process.env, podVariables(process.argv, process.env));
 
+let stdin: Readable | undefined;
 process.exitCode = await run(exactArguments(process.argv.slice(2), { pids, throughNpm }), {
   // Opened only by commands that read standard input.
   get stdin() {
-    return process.stdin;
+    stdin ??= openStandardInput();
+    return stdin;
   },
   stdout: process.stdout,
   stderr: process.stderr,
