@@ -61,3 +61,22 @@ test.each<[string, (tx: Transaction) => void]>([
   const tx = await transact({} as Keyspace, (given) => given, { timeoutMs: 600_000 });
   expect(() => write(tx)).toThrow("this write is not part of the transaction");
 });
+
+const compacted = new RstoreError("compacted", "revision 3 is compacted");
+
+test("a transaction is repeated if the revision of its reads is compacted", async () => {
+  const get = vi
+    .fn()
+    .mockRejectedValueOnce(compacted)
+    .mockResolvedValue({ header: { revision: 9n } });
+  await transact({ get } as unknown as Keyspace, (tx) => tx.get("stock"), { timeoutMs: 600_000 });
+  expect(get).toHaveBeenCalledTimes(2);
+});
+
+test("a transaction is not repeated if another call in its function needs a compacted revision", async () => {
+  const work = vi.fn().mockRejectedValue(compacted);
+  expect(await failure(transact({} as Keyspace, work, { timeoutMs: 600_000, attemptsMax: 2 }))).toBe(
+    compacted,
+  );
+  expect(work).toHaveBeenCalledTimes(1);
+});

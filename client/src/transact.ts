@@ -27,6 +27,7 @@ export class Transaction {
   #reading = 0;
   /** Whether the commit has begun. Later writes can't be part of it. */
   #isClosed = false;
+  #isCompacted = false;
 
   /** @internal */
   constructor(store: Store, options: { readonly timeoutMs: number; readonly signal?: AbortSignal }) {
@@ -111,6 +112,11 @@ export class Transaction {
     return succeeded;
   }
 
+  /** @internal Whether a read failed because the revision of the first read was compacted. */
+  get isCompacted(): boolean {
+    return this.#isCompacted;
+  }
+
   #write(key: Uint8Array, operation: TxnOperation): void {
     if (this.#isClosed) {
       const message =
@@ -136,6 +142,9 @@ export class Transaction {
       // The error of a read that fails goes to its caller.
       this.#snapshot.catch(() => {});
       return await first;
+    } catch (error) {
+      this.#isCompacted ||= error instanceof RstoreError && error.reason === "compacted";
+      throw error;
     } finally {
       this.#reading--;
     }
@@ -162,8 +171,8 @@ export async function transact<T>(
       if (!(error instanceof RstoreError)) throw error;
       if (error.reason === "deadline-exceeded" && attempts > 1)
         throw withWholeTimeout(error, attempts, timeoutMs);
-      // The revision of the first read was compacted, so a newer one has to be read.
-      if (error.reason !== "compacted") throw error;
+      // The next attempt reads a newer revision. That does not help other calls that the function makes.
+      if (error.reason !== "compacted" || !tx.isCompacted) throw error;
     }
     const afterMs = backoffMs(attempts, Math.random());
     if (attempts >= attemptsMax || performance.now() + afterMs >= deadlineMs) {
