@@ -20,6 +20,7 @@ import { keyValueFrom, maybeKeyValue } from "./operations.ts";
 import { resume } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import { scanRange } from "./scan.ts";
+import { stoppable } from "./stoppable.ts";
 import type { KeyTarget, KeyValue, WatchChanges, WatchEvent, WatchOptions } from "./types.ts";
 import { withinSilence } from "./within-silence.ts";
 
@@ -38,6 +39,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #options: WatchOptions;
   readonly #position: Position;
   readonly #started = Promise.withResolvers<bigint>();
+  /** Aborted when the caller ends the loop. */
+  readonly #stopping = new AbortController();
   readonly #changes = this.#run();
   /** The first group, which is read ahead to start the watch. */
   #first: Promise<IteratorResult<WatchChanges, void>> | undefined;
@@ -85,8 +88,17 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#revision;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
-    for await (const { events, isState } of this.changes()) {
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
+    return stoppable(this.#events(), this.#stopping);
+  }
+
+  /** Returns the events in groups. An empty group means that nothing has changed up to its revision. */
+  changes(): AsyncGenerator<WatchChanges, void, undefined> {
+    return stoppable(this.#groups(), this.#stopping);
+  }
+
+  async *#events(): AsyncGenerator<WatchEvent, void, undefined> {
+    for await (const { events, isState } of this.#groups()) {
       const end = this.#revision;
       for (const [index, event] of events.entries()) {
         const next = events[index + 1];
@@ -98,8 +110,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  /** Returns the events in groups. An empty group means that nothing has changed up to its revision. */
-  async *changes(): AsyncGenerator<WatchChanges, void, undefined> {
+  async *#groups(): AsyncGenerator<WatchChanges, void, undefined> {
     if (this.#isLooped) throw invalidField("watch", "can be used by only one loop: create another watch");
     this.#isLooped = true;
     const changes = this.#changes;
@@ -118,9 +129,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async *#run(): AsyncGenerator<WatchChanges, void, undefined> {
-    const { current, signal } = this.#options;
+    const { current, signal: given } = this.#options;
+    const stopped = this.#stopping.signal;
     try {
-      if (current === true) yield* this.#state();
+      const signal = given === undefined ? stopped : AbortSignal.any([given, stopped]);
+      if (current === true) yield* this.#state(signal);
       yield* resume(this.#calls, signal, (...stream) => this.#follow(...stream));
     } catch (error) {
       this.#started.reject(error);
@@ -129,7 +142,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /** Returns the present keys. The watch continues with the revision after them. */
-  async *#state(): AsyncGenerator<WatchChanges, void, undefined> {
+  async *#state(signal: AbortSignal): AsyncGenerator<WatchChanges, void, undefined> {
     const { prefix, key, rangeEnd, toEnd } = this.#target;
     const isOne = !prefix && !toEnd && rangeEnd.length === 0;
     const range = create(RangeRequestSchema, { key, rangeEnd: isOne ? keyAfter(key) : rangeEnd, prefix });
@@ -142,7 +155,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     };
     const state = scanRange(this.#calls, range, {
       cut: this.#scope.prefix.length,
-      signal: this.#options.signal,
+      signal,
       cluster: this.#cluster,
       onRead: (at) => {
         revision = at;

@@ -5,6 +5,7 @@ import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
+import { stoppable } from "../stoppable.ts";
 import type { KeyValue } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
 import { isOfLine, linePrefix, type Turn, type TurnOptions, takeTurn } from "./line.ts";
@@ -66,15 +67,26 @@ export async function lead<T>(
  *
  *     for await (const leader of leaders(client, "leaders/billing")) console.log(leader ?? "nobody");
  */
-export async function* leaders(
+export function leaders(
   store: Keyspace,
   name: string,
   options: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<string | undefined, void, undefined> {
+  const stopping = new AbortController();
+  return stoppable(followLeaders(store, name, options, stopping.signal), stopping);
+}
+
+async function* followLeaders(
+  store: Keyspace,
+  name: string,
+  options: { readonly signal?: AbortSignal },
+  stopped: AbortSignal,
+): AsyncGenerator<string | undefined, void, undefined> {
   storeField(store);
   nameField(name);
   checkNames(options, "the options of leaders");
-  const cache = await PrefixCache.open(store.prefix(linePrefix(name)), options);
+  const signal = options.signal === undefined ? stopped : AbortSignal.any([options.signal, stopped]);
+  const cache = await PrefixCache.open(store.prefix(linePrefix(name)), { signal });
   try {
     let told: string | undefined;
     for (;;) {

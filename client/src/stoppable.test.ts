@@ -1,0 +1,58 @@
+import { once } from "node:events";
+import { Readable } from "node:stream";
+import { describe, expect, test } from "vitest";
+import { type Client, leaders } from "./index.ts";
+import { clientOf, failure, replica } from "./testing/client-harness.ts";
+
+/** A replica whose watches never have an event. */
+async function quietReplica() {
+  const watching = Promise.withResolvers<AbortSignal>();
+  const fake = await replica({
+    watch: async function* (_request, { signal }) {
+      watching.resolve(signal);
+      yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+      await once(signal, "abort");
+    },
+  });
+  return { client: clientOf([fake]), watching: watching.promise };
+}
+
+describe.each<[string, (client: Client) => AsyncGenerator<unknown, void, undefined>]>([
+  ["a watch", (client) => client.watch({ key: "a" })[Symbol.asyncIterator]()],
+  ["the changes of a watch", (client) => client.watch({ key: "a" }).changes()],
+  ["leaders", (client) => leaders(client, "a")],
+])("the iterator of %s", (_name, iterate) => {
+  test.each([
+    ["return", undefined],
+    ["throw", new Error("the reader has gone")],
+  ])("ends its call at %s, also while it waits for a change", async (_method, error) => {
+    const { client, watching } = await quietReplica();
+    // A stream calls `throw` if it is destroyed with an error, and otherwise `return`.
+    const stream = Readable.from(iterate(client)).resume();
+    stream.on("error", () => {});
+    const call = await watching;
+    stream.destroy(error);
+    await expect.poll(() => [call.aborted, stream.closed]).toEqual([true, true]);
+  });
+});
+
+test("a next call that waits for a change ends without an error at return", async () => {
+  const { client, watching } = await quietReplica();
+  const changes = client.watch({ key: "a" }).changes();
+  const next = changes.next();
+  await watching;
+  await changes.return();
+  expect(await next).toEqual({ done: true, value: undefined });
+});
+
+test("the end of a refused second loop does not stop the first loop", async () => {
+  const { client, watching } = await quietReplica();
+  const watch = client.watch({ key: "a" });
+  const first = watch.changes().next();
+  await watching;
+  const second = watch.changes();
+  await failure(second.next());
+  await second.return();
+  client.close();
+  expect(await failure(first)).toMatchObject({ reason: "closed" });
+});
