@@ -1,5 +1,6 @@
 import type { KubernetesObject } from "@rstore/operator/internal/kube/objects";
 import { expect } from "vitest";
+import { eventually } from "../../cluster/eventually.ts";
 import { Site } from "../site.ts";
 import type { World } from "../world.ts";
 
@@ -21,7 +22,8 @@ async function scaleAndBack(site: Site): Promise<void> {
   expect(status.clusterId).toBe(clusterId);
   // Claims of removed members are kept.
   expect((await site.claims()).length).toBe(5);
-  await tellsWhatItDid(site);
+  // The operator does not wait until the Event of a step is written.
+  await eventually("each step to have its Event", () => tellsWhatItDid(site).then(() => true));
 }
 
 interface StoreEvent extends KubernetesObject {
