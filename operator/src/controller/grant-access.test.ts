@@ -122,6 +122,7 @@ it.each([
   expect(changes.at(-1)).toBe("enable");
   const [finding] = await grant(30);
   expect(finding?.message).toContain(`system:serviceaccount:web:site can't get ${what}: `);
+  expect(finding?.message).not.toMatch(/ChangeAccess|grant[A-Z]/);
 });
 
 it("leaves access control off while a grant fails with a temporary error", async () => {

@@ -114,11 +114,13 @@ export class ReplicaClient {
 
   /** Users, roles and issuers of tokens. The peer port requires no user for it. */
   access(): Promise<PresentAccess> {
-    return this.#call("GetAccess", async () => (await this.#peer(AccessService, actTimeoutMs)).getAccess({}));
+    return this.#call("reading the users and roles", async () =>
+      (await this.#peer(AccessService, actTimeoutMs)).getAccess({}),
+    );
   }
 
   async changeAccess(change: AccessChange): Promise<void> {
-    await this.#call(`ChangeAccess (${change.case})`, async () =>
+    await this.#call("changing the users and roles", async () =>
       (await this.#peer(AccessService, actTimeoutMs)).changeAccess({ change }),
     );
   }
