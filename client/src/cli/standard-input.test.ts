@@ -21,6 +21,6 @@ test.each([
   const child = spawn(process.execPath, argv, { stdio: [input, "ignore", "pipe"] });
   const [message, [code]] = await Promise.all([text(child.stderr!), once(child, "exit")]);
   expect(message).toContain(`this command reads standard input, which ${problem}`);
-  expect(code).toBe(exitCodes.usage);
+  expect(code).toBe(exitCodes.error);
   expect(await clientOf([fake]).getText("a")).toBeUndefined();
 });

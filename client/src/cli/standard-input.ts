@@ -10,7 +10,7 @@ export function openStandardInput(): Readable {
   const message = `this command reads standard input, which ${problem}: redirect it from a file with < FILE`;
   return new Readable({
     read() {
-      this.destroy(new CliError(exitCodes.usage, message));
+      this.destroy(new CliError(exitCodes.error, message));
     },
   });
 }
