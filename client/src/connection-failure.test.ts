@@ -4,6 +4,10 @@ import { connectionFailure } from "./connection-failure.ts";
 test.each([
   ["ssl3_read_bytes:tlsv13 alert certificate required:rec_layer_s3.c:918", "requires a certificate"],
   ["ssl3_read_bytes:sslv3 alert bad certificate:rec_layer_s3.c:907", "requires a certificate"],
+  [
+    "ssl3_read_bytes:ssl/tls alert certificate expired:rec_layer_s3.c:918",
+    "client certificate, which has expired",
+  ],
   ["x509 certificate routines::key values mismatch", "does not belong to the certificate"],
   ["ssl3_get_record:wrong version number", "use an http URL"],
 ])("explains the error of OpenSSL %s", (message, expected) => {

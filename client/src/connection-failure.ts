@@ -32,6 +32,8 @@ export function connectionFailure(error: Error): string {
     return `its certificate is for other hosts: ${cert?.subjectaltname || "none"}`;
   }
   if (message === "the server does not use HTTP/2") return `${message}; is it an rstore client port?`;
+  if (/alert certificate expired/.test(message))
+    return "it refuses the client certificate, which has expired";
   if (refusesClient.test(message))
     return "it requires a certificate from its clients, and got none that it trusts";
   if (/key values mismatch/.test(message)) return "the private key does not belong to the certificate";
