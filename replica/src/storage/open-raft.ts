@@ -80,7 +80,8 @@ export function openEnvironment(
 export function corruptLogMessage(folder: string, what: string): string {
   return (
     `${folder} is damaged: ${what}. Entries that this member acknowledged may be lost, so it must not vote or ` +
-    "lead again: remove it from the cluster and add a new, empty member instead"
+    "lead again: remove it from the cluster and add a new, empty member instead. If no other member has the data, " +
+    "restore a backup"
   );
 }
 
