@@ -7,24 +7,27 @@ beforeAll(async () => {
 });
 afterAll(() => etcd.close());
 
-async function post(path: string, body: unknown) {
+async function post(path: string, body: unknown): Promise<Record<string, unknown>> {
   const answer = await fetch(`${etcd.baseUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
   return { status: answer.status, ...((await answer.json()) as Record<string, unknown>) };
 }
 
 it("accepts base64 and both spellings of field names, and omits default values", async () => {
-  await post("kv/put", { key: "YQ==", value: "MQ==" });
+  await post("kv/deleterange", { key: "YQ==" });
+  const { header } = await post("kv/put", { key: "YQ==", value: "MQ==" });
+  const { revision: created } = header as { revision: string };
+  const revision = String(Number(created) + 1);
   const put = { request_put: { key: "YQ==", value: "Mg==", prev_kv: true } };
   const answer = await post("kv/txn", {
     compare: [{ target: "VERSION", key: "YQ==", version: "1" }],
     success: [put, { requestRange: { key: "YQ==" } }],
   });
-  expect(answer).toMatchObject({ status: 200, succeeded: true, header: { revision: "3" } });
+  expect(answer).toMatchObject({ status: 200, succeeded: true, header: { revision } });
   expect(answer).toHaveProperty("responses.0.response_put.prev_kv.value", "MQ==");
   expect(answer).toHaveProperty("responses.1.response_range.kvs.0", {
     key: "YQ==",
-    create_revision: "2",
-    mod_revision: "3",
+    create_revision: created,
+    mod_revision: revision,
     version: "2",
     value: "Mg==",
   });

@@ -75,6 +75,7 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
   afterAll(() => etcd.close());
 
   it("creates, refuses and cancels watches in the order of the requests", async () => {
+    await etcd.kv.deleteRange({ key: bytes("a") });
     const stream = new WatchStream(
       etcd,
       create("a"),

@@ -318,9 +318,9 @@ describe.each(["grpc", "connect"] as const)("the fast path and the general path 
 
   it("leave no requests in progress", async () => {
     for (const harness of [harnesses.fast, harnesses.general]) {
-      const page = await harness.scrape();
-      expect(page).toContain("rstore_rpc_inflight_requests 0\n");
-      expect(page).toContain("rstore_rpc_inflight_bytes 0\n");
+      // A server notices a canceled call later than its caller does.
+      await expect.poll(() => harness.scrape()).toContain("rstore_rpc_inflight_requests 0\n");
+      expect(await harness.scrape()).toContain("rstore_rpc_inflight_bytes 0\n");
     }
   });
 });
