@@ -2,7 +2,7 @@ import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import type { Replica, WaitingReason } from "../../plan/observation.ts";
 import { damageExitCodes } from "../outages.ts";
 import { templateHashLabel } from "./names.ts";
-import { replicaStatus, waitingDetail } from "./waiting-detail.ts";
+import { blockingInitStatus, replicaStatus, waitingDetail } from "./waiting-detail.ts";
 
 const waitingReasons: Readonly<Record<string, WaitingReason>> = {
   ErrImagePull: "ImagePull",
@@ -45,7 +45,7 @@ export function unreadySince(pod: V1Pod): number | undefined {
 
 function waitingReason(pod: V1Pod): WaitingReason | undefined {
   if (isFalse(pod, "PodScheduled")) return "Unschedulable";
-  const container = replicaStatus(pod);
+  const container = blockingInitStatus(pod) ?? replicaStatus(pod);
   // The startup probe has not succeeded yet: the replica recovers its disk.
   if (container?.state?.running !== undefined) return container.started === false ? "Starting" : undefined;
   const reason = container?.state?.waiting?.reason;

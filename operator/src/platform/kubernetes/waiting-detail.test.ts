@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { V1ContainerState, V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
-import { replicaFromPod } from "./observe-pod.ts";
+import { damageOf, replicaFromPod } from "./observe-pod.ts";
 
 interface Waiting {
   readonly state?: V1ContainerState;
@@ -97,5 +97,47 @@ describe("the message for a process that does not run", () => {
     const state = { waiting: { reason: "CreateContainerConfigError", message } };
     expect(detailOf({ state })).toMatch(/^secret "x" not found y+…$/);
     expect(detailOf({ state })?.length).toBeLessThan(320);
+  });
+});
+
+describe("an injected init container", () => {
+  const initializing = { waiting: { reason: "PodInitializing" } };
+  const failed = { terminated: { exitCode: 71 } };
+  const waits = "the pod waits for the injected init container mesh";
+
+  function podAfter(init: Waiting, state: V1ContainerState = initializing): V1Pod {
+    const { spec, status } = podWith({ state });
+    const initContainerStatuses = [
+      { name: "setup", state: { terminated: { exitCode: 0 } } },
+      { name: "proxy", state: { running: {} }, started: true },
+      { name: "mesh", ...init },
+    ];
+    return { spec, status: { ...status, initContainerStatuses } } as V1Pod;
+  }
+
+  it.each<[what: string, init: Waiting, waiting: string, detail: string | undefined]>([
+    ["that has failed", { state: failed }, "CrashLoop", `${waits}, which ended with exit code 71`],
+    [
+      "that fails repeatedly",
+      { state: backOff, lastState: failed },
+      "CrashLoop",
+      `${waits}, which ended with exit code 71`,
+    ],
+    [
+      "without an image",
+      { state: { waiting: { reason: "ErrImagePull", message: "no mesh:1" } } },
+      "ImagePull",
+      `${waits}: no mesh:1`,
+    ],
+    ["that runs", { state: { running: {} } }, "Starting", undefined],
+    ["that waits for the volumes", { state: initializing }, "Starting", undefined],
+  ])("%s is reported, and is no damage of the disk", (_, init, waiting, detail) => {
+    const pod = podAfter(init);
+    const replica = replicaFromPod(pod);
+    expect([replica.waiting, replica.detail, damageOf(pod)]).toEqual([waiting, detail, undefined]);
+  });
+
+  it("that fails beside a running replica is ignored", () => {
+    expect(replicaFromPod(podAfter({ state: failed }, { running: {} })).waiting).toBeUndefined();
   });
 });

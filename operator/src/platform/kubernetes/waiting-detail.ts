@@ -1,5 +1,11 @@
 import { shortened } from "@rstore/proto/words/shortened";
-import type { V1Container, V1ContainerState, V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
+import type {
+  V1Container,
+  V1ContainerState,
+  V1ContainerStatus,
+  V1PersistentVolumeClaim,
+  V1Pod,
+} from "../../kube/objects.ts";
 import type { WaitingReason } from "../../plan/observation.ts";
 import { restoreContainerName } from "./backup/restore-container.ts";
 
@@ -16,6 +22,8 @@ export function waitingDetail(
   waiting: WaitingReason,
   claim?: V1PersistentVolumeClaim,
 ): string | undefined {
+  const init = blockingInitStatus(pod);
+  if (init !== undefined) return initWords(init, waiting);
   switch (waiting) {
     case "Unschedulable":
       return schedulerWords(pod, claim);
@@ -28,6 +36,14 @@ export function waitingDetail(
     case "Starting":
       return undefined;
   }
+}
+
+function initWords({ name, state, lastState }: V1ContainerStatus, waiting: WaitingReason): string {
+  const what = `the pod waits for the injected init container ${name}`;
+  const ended = waiting === "CrashLoop" ? (state?.terminated ?? lastState?.terminated) : undefined;
+  if (ended !== undefined) return `${what}, which ended with exit code ${ended.exitCode}`;
+  const said = cut(state?.waiting?.message);
+  return said === undefined ? what : `${what}: ${said}`;
 }
 
 /** Explains an `isOutOfMemory` container, and what to change. */
@@ -119,4 +135,17 @@ export function replicaStatus({ status }: V1Pod) {
   const restore = status?.initContainerStatuses?.find(({ name }) => name === restoreContainerName);
   if (restore !== undefined && restore.state?.terminated?.exitCode !== 0) return restore;
   return status?.containerStatuses?.find(isMain);
+}
+
+/** The injected init container for which the pod's own containers wait, such as that of a service mesh. */
+export function blockingInitStatus(pod: V1Pod): V1ContainerStatus | undefined {
+  if (replicaStatus(pod)?.state?.waiting?.reason !== "PodInitializing") return undefined;
+  // Init containers start in order. One that has started is a sidecar, or still works.
+  const next = pod.status?.initContainerStatuses?.find(
+    ({ state, started }) => state?.terminated?.exitCode !== 0 && started !== true,
+  );
+  const isInjected = next !== undefined && next.name !== restoreContainerName;
+  return isInjected && next.state?.waiting?.reason !== "PodInitializing" && next.state?.running === undefined
+    ? next
+    : undefined;
 }
