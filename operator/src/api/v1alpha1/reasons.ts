@@ -230,7 +230,7 @@ const degraded = {
     meaning:
       "A replica ends again and again. The message has its exit code and last log line, or the memory limit at which it was killed (`OOMKilled`).",
     action:
-      "`kubectl logs example-0 --previous`, and the code in [exit-codes.md](exit-codes.md). If a setting is wrong or memory too small, correct the spec.",
+      "`kubectl logs example-0 --previous`, and the code in [exit-codes.md](exit-codes.md). If a setting is wrong or memory too small, correct the spec. If the message names an injected init container, add `-c` with its name, and delete the pod when the cause is corrected.",
   },
   PodUnschedulable: {
     meaning:
@@ -291,7 +291,7 @@ const degraded = {
     meaning:
       "An object that the store needs exists already and belongs to something else. The message names it. The operator leaves it alone and does the rest where it can. Without the StatefulSet nothing goes on, and without the peer Service no cluster is bootstrapped (`Available` then has this reason, too). Without the PodDisruptionBudget, members change all the same, but nothing limits drains. `Progressing` has this reason while the objects of a deleted resource of the same name are being removed.",
     action:
-      "Delete the object if nobody needs it, or create the store under another name ([Names](../guide/install.md#names)).",
+      "Delete the object if nobody needs it, or create the store under another name ([Names](../guide/install.md#names)). If a pod of the store has lost its labels, set them again with the command in the message.",
   },
   Replacing: { meaning: "A lost member is being replaced. (Also a reason of `Progressing`.)" },
   ReplacementManual: {

@@ -2,6 +2,7 @@ import type { ReplicatedStore } from "../../api/v1alpha1/types.ts";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import { isKubeError } from "../../kube/kube-error.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1StorageClass } from "../../kube/objects.ts";
+import { findStrayPods } from "./find-stray-pods.ts";
 import { labelSelectorOf, selectorLabels, slotOf } from "./names.ts";
 import { bySlot, readClaims } from "./read-claims.ts";
 import { type OwnedObjects, readOwned } from "./read-owned.ts";
@@ -34,11 +35,13 @@ export async function readStoreObjects(
     readPods,
     readClaims(client, store, readPods, resource.status?.clusterId !== undefined),
   ]);
-  const [missingClass, growth] = await Promise.all([
+  const [missingClass, growth, strayPods] = await Promise.all([
     missingStorageClass(client, store, claims),
     readGrowth(client, store, { pods, claims }),
+    findStrayPods(client, store, { statefulSet: owned.statefulSet, pods }),
   ]);
-  return { ...owned, resource, pods, claims, missingClass, growth };
+  const obstacles = [...owned.obstacles, ...strayPods];
+  return { ...owned, obstacles, resource, pods, claims, missingClass, growth };
 }
 
 /** undefined: the class exists, can't be read, or no claim waits for it. */
