@@ -114,10 +114,16 @@ function deleteUnusableClaim(view: View, slot: Slot, message: string): Outcome {
 function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outcome {
   const { replica } = slot;
   if (replica === undefined || replica.deleting) return {};
-  const reason = `the volume of slot ${slot.index} was deleted while in use: restart on a new volume`;
-  if (view.input.spec.replacementMode === "Manual") return { findings: [manual(reason)] };
+  const problem = `the volume of slot ${slot.index} was deleted while in use`;
+  const warning = `${problem}, and its data is lost when its pod ends`;
   const voters = view.voters.map(({ id }) => id);
-  if (!canSpare(view, voter.id)) return proposeOrExplain(undefined, reason);
+  if (!canSpare(view, voter.id)) {
+    const advice =
+      voters.length <= 2 ? "raise spec.replicas to 3" : "too few other members are alive and caught up";
+    return { findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${advice}`)] };
+  }
+  if (view.input.spec.replacementMode === "Manual") return { findings: [manual(warning)] };
+  const reason = `${problem}: restart on a new volume`;
   if (view.configuration?.leader === voter.id && !isHandoverGivenUp(view)) {
     return proposeOrExplain(moveLeadership(view, voters, `another member has to lead: ${reason}`), reason);
   }

@@ -89,7 +89,7 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True DeleteClaim: as latched"
-  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
 ---
 title: "a claim is being deleted, and the leader hears of its member: the process is kept"
 given:
@@ -417,7 +417,7 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True MemberStarting: the process of slot 1 is ending, and then starts again"
-  Degraded: "True QuorumAtRisk: the volume of slot 2 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 2 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
 ---
 title: "a claim is being deleted in a slot without a voter: its process is ended"
 given:

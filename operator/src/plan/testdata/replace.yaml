@@ -645,7 +645,7 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True MemberStarting: the process of slot 2 is starting"
-  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
 ---
 title: "leadership moves to a live member"
 given:
@@ -699,7 +699,7 @@ steps:
   - "restartSlot 1 pod-1 delete # slot 1 has an old template"
 conditions:
   Progressing: "True Rolling: processes of members that are not ready or lag behind are being replaced first: slots 0, 1, 2"
-  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
 ---
 title: "a process without a claim may have the last copy, and is kept until the others are a majority"
 given:
@@ -747,3 +747,12 @@ conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True CatchingUp: new members are catching up: slot 1 (CrashLoop)"
   Degraded: "True MembersNotReady: not alive or not caught up: store-0"
+---
+title: "the volume of the only member was deleted: the status warns not to end its pod, also in the mode Manual"
+given:
+  spec: { replicas: 1, replacementMode: Manual }
+  configuration: { voters: a }
+  slots: [ { says: member a, claim: deleting } ]
+steps: []
+conditions:
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"

@@ -511,7 +511,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
-  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "the only voter is not restarted while its volume is being deleted"
 given:
@@ -521,7 +521,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 0"
-  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "a member that is not ready is not restarted while its volume is being deleted"
 given:
@@ -531,7 +531,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
-  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use: restart on a new volume. This has to wait: too few other members are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "a member whose volume is being deleted is replaced when the others have its data"
 given:
