@@ -1,4 +1,5 @@
-import type { V1PodTemplateSpec } from "../../kube/objects.ts";
+import type { V1Pod, V1PodTemplateSpec } from "../../kube/objects.ts";
+import { restoreContainerName } from "./backup/restore-container.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
 import { containerOf, replicaStatus } from "./waiting-detail.ts";
 
@@ -6,7 +7,7 @@ import { containerOf, replicaStatus } from "./waiting-detail.ts";
 export interface PresentImage {
   /** The image in the template of the pods, if there is a template. */
   readonly image?: string | undefined;
-  /** Whether a pod runs a replica or a restore. */
+  /** Whether a pod runs a replica or a restore, or has finished its restore. */
   readonly isRunning: boolean;
 }
 
@@ -18,6 +19,12 @@ export function presentTemplate({ statefulSet, pods }: StoreObjects): V1PodTempl
 export function presentImage(objects: StoreObjects): PresentImage {
   return {
     image: containerOf(presentTemplate(objects) ?? {})?.image,
-    isRunning: [...objects.pods.values()].some((pod) => replicaStatus(pod)?.state?.running !== undefined),
+    isRunning: [...objects.pods.values()].some(isRunning),
   };
+}
+
+/** No container runs for a moment between the end of the restore and the start of the replica. */
+function isRunning(pod: V1Pod): boolean {
+  const restore = pod.status?.initContainerStatuses?.find(({ name }) => name === restoreContainerName);
+  return restore?.state?.terminated?.exitCode === 0 || replicaStatus(pod)?.state?.running !== undefined;
 }
