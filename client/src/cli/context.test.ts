@@ -54,3 +54,11 @@ test("a token in a regular file is read again, because Kubernetes replaces it", 
     expect(await tokenOf(context)).toBe(token);
   }
 });
+
+test.each(["", "\n"])("a token file with %j is reported as empty, and is read again later", async (text) => {
+  const context = contextWith({ tokenFile: "token" });
+  writeFileSync(join(folder, "token"), text);
+  await expect(tokenOf(context)).rejects.toThrow("--token-file: token is empty");
+  writeFileSync(join(folder, "token"), "first");
+  expect(await tokenOf(context)).toBe("first");
+});

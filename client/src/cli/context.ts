@@ -97,7 +97,7 @@ export class CommandContext {
   /** The user, from a flag or variable. Undefined if none is given. */
   async auth(): Promise<Auth | undefined> {
     const { tokenFile } = this.options;
-    if (tokenFile !== undefined) return { token: () => this.#file("--token-file", tokenFile).toString() };
+    if (tokenFile !== undefined) return { token: () => this.#token(tokenFile) };
     const user = withoutLineEnd(this.options.user);
     if (user === "") return undefined;
     const colon = user.indexOf(":");
@@ -127,6 +127,12 @@ export class CommandContext {
   /** The URL at which to call a member that advertises `url`. */
   memberUrl(url: string): string {
     return this.tls === undefined ? url : memberUrl(url, this.endpoints);
+  }
+
+  #token(tokenFile: string): string {
+    const token = this.#file("--token-file", tokenFile).toString();
+    if (token.trim() === "") throw new CliError(exitCodes.usage, `--token-file: ${tokenFile} is empty`);
+    return token;
   }
 
   #authority(caFile: string): TlsOptions {
