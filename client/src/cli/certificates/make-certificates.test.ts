@@ -54,6 +54,12 @@ test("explains how to create a cluster with the administrator's certificate, or 
   expect(both.stdout).toMatch(/rstore bootstrap --peer-url http:\/\/b.example:4101 .*alice\.crt/s);
 });
 
+test("the settings for an IPv6 address listen on IPv6", async () => {
+  const { stdout } = await make("2001:db8::1");
+  expect(stdout).toContain("--client-listen [::]:4001 --client-advertise https://[2001:db8::1]:4001");
+  expect(stdout).toContain("--peer-listen [::]:4101 --peer-advertise http://[2001:db8::1]:4101");
+});
+
 test("overwrites nothing, and writes nothing if one of the files exists", async () => {
   await make("a.example");
   const key = readFileSync(join(folder, "a.example.key"), "utf8");

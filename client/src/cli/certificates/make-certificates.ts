@@ -156,10 +156,10 @@ function nextSteps({ io }: CommandContext, wanted: readonly Wanted[], caFile: st
     const flags = `--ca-file ${caFile} --cert-file ${certFile} --key-file ${keyFile}`;
     return ["", "Next:", `  ${typedCommand("rstore status", io.env)} --endpoints https://… ${flags}`];
   }
-  const host = isIP(name) === 6 ? `[${name}]` : name;
+  const [host, anyAddress] = isIP(name) === 6 ? [`[${name}]`, "[::]"] : [name, "0.0.0.0"];
   const isLocal = ownNames.includes(name);
-  const clientUrl = `--client-listen 0.0.0.0:4001 --client-advertise https://${host}:4001`;
-  const peerUrl = `--peer-listen 0.0.0.0:4101 --peer-advertise http://${host}:4101`;
+  const clientUrl = `--client-listen ${anyAddress}:4001 --client-advertise https://${host}:4001`;
+  const peerUrl = `--peer-listen ${anyAddress}:4101 --peer-advertise http://${host}:4101`;
   return [
     "",
     `Next, start the replica${isLocal ? "" : ` on ${name}`} with these settings in addition to its others:`,
