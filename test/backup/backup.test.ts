@@ -114,7 +114,7 @@ describe("a backup", () => {
     const { stderr } = await restore(folder);
     expect(stderr).toContain(`${increment} can't be used`);
     expect(stderr).toContain(`add --without ${increment}`);
-    expect((await restore(folder, "--without", increment!)).code).toBe(0);
+    expect((await restore(folder, "--without", join(folder, increment!))).code).toBe(0);
     expect((await restore(folder, "--if-needed")).stdout).toContain("nothing is restored");
     const again = await restore(join(folder, full!));
     expect(again).toMatchObject({ code: 1 });

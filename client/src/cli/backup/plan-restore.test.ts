@@ -73,6 +73,12 @@ describe("the plan of a restore", () => {
     expect(() => planRestore([], "/b")).toThrow("/b has no backup");
   });
 
+  it("lists the clusters that have backups if the given cluster has none", () => {
+    expect(() => planRestore([entry("10")], "/b", { clusterId: "c1" })).toThrow(
+      "/b has no backup of cluster c1. It has backups of:\n  00000000000000c1, last at",
+    );
+  });
+
   it.each(["s3://b/prod/one.backup", "s3://b/snapshot.db"])("says that %s is taken for a prefix", (place) => {
     expect(() => planRestore([], place)).toThrow(`there is no backup below the prefix ${place}/`);
   });

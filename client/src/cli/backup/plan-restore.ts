@@ -69,7 +69,9 @@ export function planRestore(entries: readonly BackupEntry[], place: string, goal
   }
   if (own.length === 0) {
     const whose = goal.clusterId === undefined ? "" : ` of cluster ${goal.clusterId}`;
-    throw new BackupError(`${place} has no backup${whose}`);
+    const others = clustersIn(entries).slice(0, CLUSTERS_SHOWN);
+    const list = others.length === 0 ? "" : [". It has backups of:", ...others].join("\n  ");
+    throw new BackupError(`${place} has no backup${whose}${list}`);
   }
   const wanted = goal.revision ?? Number.POSITIVE_INFINITY;
   const copies = own

@@ -1,5 +1,5 @@
 import { stat } from "node:fs/promises";
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
@@ -159,11 +159,13 @@ export async function openBackups(
   };
 }
 
+/** A backup is given by its name, or by its path as `backup create` prints it. */
 function withoutSome(
   entries: readonly BackupEntry[],
-  names: readonly string[],
+  given: readonly string[],
   place: string,
 ): readonly BackupEntry[] {
+  const names = given.map((text) => basename(text));
   const unknown = names.find((name) => !entries.some((entry) => entry.name === name));
   if (unknown !== undefined)
     throw new CliError(exitCodes.usage, `--without: ${place} has no backup ${unknown}`);

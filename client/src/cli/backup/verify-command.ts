@@ -33,7 +33,7 @@ export async function verifyBackups(
   const key = readEncryptionKey(context.io, flags.encryptionKeyFile);
   const all = await listEntries(context, target);
   const entries = backupsOf(all, flags.cluster);
-  const plan = planRestore(entries, target.name, { clusterId: flags.cluster });
+  const plan = planRestore(all, target.name, { clusterId: flags.cluster });
   const progress = new ByteProgress(context.io, "verifying", sizeOf(entries));
   const problems: string[] = [];
   const damaged = new Set<BackupEntry>();
