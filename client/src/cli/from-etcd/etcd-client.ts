@@ -264,7 +264,10 @@ const advice: Advice = [
   [/user name is empty/, ": give a user of the etcd by --etcd-user"],
   [/permission denied$/, ": import only keys that this user may read, by --prefix"],
   [/trusted authority/, ": name the file of its authority by --etcd-cacert"],
-  [/from its clients/, ": give one by --etcd-cert and --etcd-key"],
+  [
+    /from its clients/,
+    ": give one by --etcd-cert and --etcd-key. It must permit client authentication, and its file must include any intermediate certificates",
+  ],
 ];
 
 /** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
