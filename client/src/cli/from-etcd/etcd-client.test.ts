@@ -1,16 +1,17 @@
 import { once } from "node:events";
-import { createServer } from "node:http2";
+import { createSecureServer, createServer, type SecureServerOptions } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { encodeEnvelope } from "@connectrpc/connect/protocol";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Auth, KV, RangeResponseSchema } from "@rstore/proto/etcd/rpc";
+import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { closedUrl } from "../../testing/client-harness.ts";
 import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 
-async function listen(server: Server): Promise<string> {
+async function listen(server: Server, scheme = "http"): Promise<string> {
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => sockets.add(socket.on("error", () => {})));
   await once(server.listen(0, "127.0.0.1"), "listening");
@@ -18,7 +19,7 @@ async function listen(server: Server): Promise<string> {
     for (const socket of sockets) socket.destroy();
     server.close();
   });
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 /** A member that answers logins and empty ranges. */
@@ -32,14 +33,14 @@ class Member {
   logins = 0;
   clusterId = 0xan;
 
-  start(): Promise<string> {
+  start(tls?: SecureServerOptions): Promise<string> {
     const adapter = connectNodeAdapter({
       routes: (router) => {
         router.rpc(Auth.method.authenticate, () => this.#authenticate());
         router.rpc(KV.method.range, (_, { requestHeader }) => this.#range(requestHeader.get("token")));
       },
     });
-    return listen(createServer(adapter));
+    return tls ? listen(createSecureServer(tls, adapter), "https") : listen(createServer(adapter));
   }
 
   #authenticate(): { token: string } {
@@ -61,6 +62,9 @@ function clientOf(endpoints: string, options: Partial<EtcdOptions> = {}): EtcdCl
   onTestFinished(() => client.close());
   return client;
 }
+
+/** For tests in which no attempt may time out. */
+const patient = { timeoutMs: 30_000 };
 
 const readFrom = (client: EtcdClient): Promise<unknown> => client.call((call) => client.kv.range({}, call));
 
@@ -104,7 +108,7 @@ test("a call does not time out while its large response arrives", async () => {
 
 test("a call is not retried after the client was closed", async () => {
   const server = createServer(() => client.close());
-  const client = clientOf([await listen(server), await new Member().start()].join());
+  const client = clientOf([await listen(server), await new Member().start()].join(), patient);
   await expect(readFrom(client)).rejects.toThrow();
 });
 
@@ -181,4 +185,13 @@ test("the error for a port that speaks only HTTP/1 names the port for clients", 
 test("the error for an etcd without TLS names http://", async () => {
   const url = await listen(createTcpServer((socket) => socket.once("data", () => socket.end())));
   await expect(readerOf(url.replace("http", "https"))()).rejects.toThrow("with http://");
+});
+
+test("an authority need not be a root, as for etcdctl", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const [{ cert, key, certFile }, other] = [await authority.issue("etcd"), await authority.issue("other")];
+  const url = await new Member().start({ cert, key });
+  await expect(readerOf(url, { ...patient, cacert: certFile })()).resolves.toBeDefined();
+  await expect(readerOf(url, { ...patient, cacert: other.certFile })()).rejects.toThrow("trusted authority");
 });

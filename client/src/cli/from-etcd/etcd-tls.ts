@@ -24,7 +24,8 @@ export function etcdTls({ cacert, cert, key }: EtcdTlsFiles): SecureClientSessio
 function authority(file: string): SecureClientSessionOptions {
   const ca = readPem("--etcd-cacert", file);
   blaming("--etcd-cacert", () => firstCertificate(ca, file));
-  return { ca };
+  // etcdctl trusts each certificate of the file. Without this option, OpenSSL trusts only roots.
+  return { ca, allowPartialTrustChain: true };
 }
 
 function certificate(certFile: string, keyFile: string): SecureClientSessionOptions {
