@@ -159,6 +159,22 @@ test("a follower on a full link counts the revisions that its watch has not repo
   expect(follower.behind).toBe(47n);
 }, 30_000);
 
+test("a follower that waits for rstore counts the revisions that etcd has made meanwhile", async () => {
+  const held = Promise.withResolvers<void>();
+  const watch: Watch = async function* () {
+    yield* [createdAt(2n), putAt(3n), putAt(4n)];
+  };
+  const range = etcdWith(watch, { revision: async () => 50n });
+  range.client.trafficMeter = () => () => false;
+  const follower = followerOf(range, 2n, () => held.promise);
+  const isCounted = (): boolean => follower.newest === 50n;
+  const run = follower.run(() => undefined, isCounted);
+  await vi.waitUntil(isCounted, { timeout: 25_000 });
+  expect(follower.behind).toBe(48n);
+  held.resolve();
+  await run;
+}, 30_000);
+
 test("without progress answers, a follower ends when the last revisions changed none of its keys", async () => {
   let reads = 0;
   const range = silentEtcd(9n, async function* () {

@@ -114,14 +114,15 @@ export class Follower {
     }
   }
 
-  /** The messages of a watch on a full link are old, and so are their revisions. */
+  /** The revisions in the messages of a watch are old if the link is full, or if writes to rstore hold up the watch. */
   async #pollWhileBusy(signal: AbortSignal): Promise<void> {
     const isBusy = this.#range.client.trafficMeter();
     for (;;) {
       await pause(backlogEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
+      const mayLag = isBusy() || !this.#window.isIdle;
       // The watch reports failures of etcd.
-      this.#polled = isBusy() ? await this.#range.revision().catch(() => 0n) : 0n;
+      this.#polled = mayLag ? await this.#range.revision().catch(() => 0n) : 0n;
     }
   }
 
