@@ -45,14 +45,24 @@ test("a next call that waits for a change ends without an error at return", asyn
   expect(await next).toEqual({ done: true, value: undefined });
 });
 
-test("the end of a refused second loop does not stop the first loop", async () => {
+test.each<[string, (second: AsyncGenerator<unknown, void, undefined>) => unknown]>([
+  ["was refused", (second) => failure(second.next())],
+  ["has not begun", () => {}],
+])("the end of a second loop that %s does not stop the first loop", async (_state, use) => {
   const { client, watching } = await quietReplica();
   const watch = client.watch({ key: "a" });
+  const second = watch.changes();
   const first = watch.changes().next();
   await watching;
-  const second = watch.changes();
-  await failure(second.next());
+  await use(second);
   await second.return();
   client.close();
   expect(await failure(first)).toMatchObject({ reason: "closed" });
+});
+
+test("a loop fails if an iterator that was never read has ended its watch", async () => {
+  const { client } = await quietReplica();
+  const watch = client.watch({ key: "a" });
+  await watch.changes().return();
+  expect((await failure(watch.changes().next())).message).toContain("create another watch");
 });

@@ -6,24 +6,33 @@ type Values<T> = AsyncGenerator<T, void, undefined>;
  * Makes `return` and `throw` of a generator take effect while it waits for a change. JavaScript queues them behind a
  * pending `next`, so the watch of a destroyed stream would stay open until its keys change. When `stopping` is aborted,
  * the generator must throw the reason.
+ *
+ * The iterators of a watch share one controller, and only the first one that is used may abort it. `isTaken` returns
+ * whether an iterator has been used.
  */
-export function stoppable<T>(generator: Values<T>, stopping: AbortController): Values<T> {
+export function stoppable<T>(
+  generator: Values<T>,
+  stopping: AbortController,
+  isTaken: () => boolean = () => false,
+): Values<T> {
   const next = generator.next.bind(generator);
-  // A second loop over a watch fails. Its end must not stop the first loop, which has the same controller.
-  let hasFailed = false;
+  let isFirst: boolean | undefined;
   const stopFirst =
     <Argument, Result>(method: (argument: Argument) => Result) =>
     (argument: Argument): Result => {
-      if (!hasFailed) stopping.abort(new RstoreError("canceled", "the loop has ended"));
+      isFirst ??= !isTaken();
+      if (isFirst) stopping.abort(new RstoreError("canceled", "the loop has ended"));
       return method.call(generator, argument);
     };
   const endIfStopped = (error: unknown): IteratorReturnResult<void> => {
-    hasFailed = true;
     if (!stopping.signal.aborted || error !== stopping.signal.reason) throw error;
     return { done: true, value: undefined };
   };
   return Object.assign(generator, {
-    next: () => next().catch(endIfStopped),
+    next: () => {
+      isFirst ??= !isTaken();
+      return next().catch(endIfStopped);
+    },
     return: stopFirst(generator.return),
     throw: stopFirst(generator.throw),
   });

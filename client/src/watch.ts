@@ -89,12 +89,17 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
-    return stoppable(this.#events(), this.#stopping);
+    return stoppable(this.#events(), this.#stopping, () => this.#isTaken);
   }
 
   /** Returns the events in groups. An empty group means that nothing has changed up to its revision. */
   changes(): AsyncGenerator<WatchChanges, void, undefined> {
-    return stoppable(this.#groups(), this.#stopping);
+    return stoppable(this.#groups(), this.#stopping, () => this.#isTaken);
+  }
+
+  /** Whether a loop has begun, or an iterator has ended the watch before its first read. */
+  get #isTaken(): boolean {
+    return this.#isLooped || this.#stopping.signal.aborted;
   }
 
   async *#events(): AsyncGenerator<WatchEvent, void, undefined> {
@@ -111,7 +116,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async *#groups(): AsyncGenerator<WatchChanges, void, undefined> {
-    if (this.#isLooped) throw invalidField("watch", "can be used by only one loop: create another watch");
+    if (this.#isTaken) throw invalidField("watch", "can be used by only one loop: create another watch");
     this.#isLooped = true;
     const changes = this.#changes;
     try {
