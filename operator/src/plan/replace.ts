@@ -118,8 +118,8 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   const warning = `${problem}, and its data is lost when its pod ends`;
   const voters = view.voters.map(({ id }) => id);
   if (!canSpare(view, voter.id)) {
-    const advice =
-      voters.length <= 2 ? "raise spec.replicas to 3" : "too few other members are alive and caught up";
+    const isTooSmall = voters.length <= 2 && view.input.spec.replicas <= 2;
+    const advice = isTooSmall ? "raise spec.replicas to 3" : "too few other members are alive and caught up";
     return { findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${advice}`)] };
   }
   if (view.input.spec.replacementMode === "Manual") return { findings: [manual(warning)] };

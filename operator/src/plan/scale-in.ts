@@ -9,7 +9,7 @@ import {
 } from "./membership.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
-import { counted } from "./view.ts";
+import { counted, isDiskGoing, type View } from "./view.ts";
 
 /**
  * Removes the voters in the highest slots in one joint change, which also promotes learners that are ready. If the
@@ -25,12 +25,23 @@ export function planScaleIn(goal: Goal): Outcome {
   const rest = view.voters.map(({ id }) => id).filter((id) => !victims.includes(id));
   const target = [...rest, ...newcomers];
   const reason = `scale in to ${counted(goal.wanted, "replica")}: remove ${describeMembers(view, victims)}`;
-  const isSafe = hasMajorityOfSize(target, view.live, goal.wanted);
+  // A store of one or two can't replace a member whose volume was deleted, so the replacement comes first.
+  const withoutVolume = goal.wanted <= 2 ? rest.filter((id) => runsOnDeletedVolume(view, id)) : [];
+  const isSafe = withoutVolume.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
   const proposal = isSafe ? proposeVoters(view, target, reason) : undefined;
   if (proposal !== undefined) {
     return { proposal, findings: [progress("ScalingIn", reason)] };
   }
   const dead = rest.filter((id) => !view.live.has(id));
-  const message = `the scale-in to ${counted(goal.wanted, "replica")} waits until enough of the remaining members are alive and caught up (missing: ${describeMembers(view, dead) || "new members"})`;
+  const cause =
+    withoutVolume.length > 0
+      ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
+      : `enough of the remaining members are alive and caught up (missing: ${describeMembers(view, dead) || "new members"})`;
+  const message = `the scale-in to ${counted(goal.wanted, "replica")} waits until ${cause}`;
   return { findings: [trouble("ScaleInWaits", message)] };
+}
+
+function runsOnDeletedVolume(view: View, id: MemberId): boolean {
+  const slot = view.slot(view.slotOf(id) ?? -1);
+  return view.live.has(id) && slot !== undefined && isDiskGoing(slot);
 }

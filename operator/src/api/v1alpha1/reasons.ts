@@ -305,7 +305,8 @@ const degraded = {
       "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first.",
   },
   ScaleInWaits: {
-    meaning: "The store can't shrink yet, because too few of the members that would stay are alive.",
+    meaning:
+      "The store can't shrink yet, because too few of the members that would stay are alive. A scale-in to one or two also waits while one of them runs on a claim that was deleted.",
     action: "Wait until they are back or replaced, or raise `spec.replicas` again.",
   },
   ScaleOutGivenUp: {

@@ -674,8 +674,8 @@ steps:
   - "latch Restart slot 0 pod-0 @10 # the volume of slot 0 was deleted while in use: restart on a new volume"
   - "restartSlot 0 pod-0 evict # the volume of slot 0 was deleted while in use: restart on a new volume"
 conditions:
-  Progressing: "True ScalingIn: scale in to 1 replica: remove b (slot 1), c (slot 2)"
-  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Progressing: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the scale-in to 1 replica waits until these members have new volumes: a (slot 0)"
 ---
 title: "a latched restart keeps the budget that it needs"
 given:
@@ -686,8 +686,8 @@ given:
 steps:
   - "restartSlot 0 pod-0 evict # the volume of slot 0 was deleted while in use: restart on a new volume"
 conditions:
-  Progressing: "True ScalingIn: scale in to 1 replica: remove b (slot 1), c (slot 2)"
-  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Progressing: "True Restart: as latched"
+  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the scale-in to 1 replica waits until these members have new volumes: a (slot 0)"
 ---
 title: "the other members are not ready because of their template: it is replaced before the volume"
 given:
@@ -756,3 +756,17 @@ given:
 steps: []
 conditions:
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
+---
+title: "the volume of the only member was deleted, and the store grows: the status does not advise to raise spec.replicas"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 1 }
+  configuration: { voters: a }
+  slots: [ { says: member a, claim: deleting } ]
+steps:
+  - 'recordScaleOut {"generation":1,"target":3,"from":1,"startedTime":"1970-01-01T02:46:40.000Z","givenUp":0,"keptClaims":[]} # scale out from 1 to 3 replicas'
+  - "startSlot 1 # the slot needs a replica"
+  - "startSlot 2 # the slot needs a replica"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; new members are catching up: slots 1, 2; replicas are being started"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"

@@ -343,3 +343,31 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True MembersNotReady: not alive or not caught up: store-0"
+---
+title: "the volume of the member that would stay was deleted: the scale-in waits"
+given:
+  spec: { replicas: 1 }
+  configuration: { voters: a b, leader: a }
+  slots: [ { says: member a, claim: deleting }, { says: member b } ]
+steps: []
+conditions:
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3; the scale-in to 1 replica waits until these members have new volumes: a (slot 0)"
+---
+title: "volumes were deleted, and the highest members are dead: a scale-in to three makes the replacement possible"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e, dead: d e }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c }
+    - { says: silent 30 }
+    - { says: silent 30 }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+steps:
+  - "latch ChangeMembership a b c @10 # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+conditions:
+  Available: "True Serving: 3 of 5 voters are alive and caught up"
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up; the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
