@@ -285,7 +285,7 @@ const degraded = {
     meaning:
       "The API server refuses an object that the spec leads to, or fails at it again and again. The message has its answer.",
     action:
-      "Correct the spec, or permit the object: quotas, admission policies, rights. If the server itself fails (`range is full`, a webhook that does not answer), repair it there.",
+      "Correct the spec, or permit the object: quotas, admission policies, rights. If the server itself fails (`range is full`, a webhook that does not answer), repair it there. If the peer Service was restored with an address (`may not change once set`), delete it: the operator creates it again.",
   },
   NameTaken: {
     meaning:
