@@ -5,16 +5,16 @@ const barCharacters = 24;
 
 /** Shows the progress of an export or import in one line of a terminal. */
 export class ProgressBar {
-  readonly #io: CliIo;
+  readonly #io: Pick<CliIo, "stderr">;
   readonly #verb: string;
   readonly #beganMs = performance.now();
-  #drawnMs = 0;
+  #drawnMs = Number.NEGATIVE_INFINITY;
   #isDrawn = false;
 
   readonly isShown: boolean;
 
   /** `isHidden`: the terminal shows other output. */
-  constructor(io: CliIo, verb: string, isHidden = false) {
+  constructor(io: Pick<CliIo, "stderr">, verb: string, isHidden = false) {
     this.#io = io;
     this.#verb = verb;
     this.isShown = io.stderr.isTTY === true && !isHidden;
@@ -26,7 +26,10 @@ export class ProgressBar {
     if (!this.isShown || nowMs - this.#drawnMs < drawEveryMs) return;
     this.#drawnMs = nowMs;
     this.#isDrawn = true;
-    this.#io.stderr.write(`\r${barText(this.#verb, keys, part, (nowMs - this.#beganMs) / 1_000)}\x1b[K`);
+    const { stderr } = this.#io;
+    const text = barText(this.#verb, keys, part, (nowMs - this.#beganMs) / 1_000);
+    // A carriage return does not go back to the start of a wrapped line.
+    stderr.write(`\r${stderr.columns ? text.slice(0, stderr.columns - 1) : text}\x1b[K`);
   }
 
   /** Clears the line for other output. */

@@ -1,0 +1,17 @@
+import { PassThrough } from "node:stream";
+import { expect, test } from "vitest";
+import { ProgressBar } from "./progress-bar.ts";
+
+function drawnIn(columns: number): string {
+  const stderr = Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY: true, columns });
+  new ProgressBar({ stderr }, "importing").show(500, 1_000);
+  return (stderr.read() as string).slice("\r".length, -"\x1b[K".length);
+}
+
+test("the bar is cut to a narrow terminal, where a wrapped line could not be drawn again", () => {
+  expect(drawnIn(40)).toBe(`importing ${"█".repeat(12)}${"░".repeat(12)} 50 %`);
+});
+
+test("the bar is whole on a terminal that reports no width", () => {
+  expect(drawnIn(0)).toMatch(/500 keys, .* left$/);
+});
