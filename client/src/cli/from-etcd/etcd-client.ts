@@ -158,6 +158,7 @@ export class EtcdClient {
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
     if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
     await pause(retryMs);
+    if (this.#isClosed) throw thrown;
   }
 
   /** Whether a retry may solve the error. */
