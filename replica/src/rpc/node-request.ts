@@ -33,6 +33,11 @@ export function abortRequest(request: NodeRequest): void {
  */
 function closeWhenAnswered(stream: ServerHttp2Stream): void {
   const close = (): void => {
+    // The response may still wait behind other writes to the connection, and a reset would discard it.
+    if (!stream.closed && stream.state.localClose === 0) {
+      closeSoon();
+      return;
+    }
     stream.close(constants.NGHTTP2_NO_ERROR);
     // The request object stops reading now, which would pause the stream.
     stream.removeAllListeners("data");
