@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { EMPTY_CONFIGURATION } from "../raft/confchange/configuration.ts";
 import type { Member } from "./member.ts";
-import { changeMembership } from "./member-admin.ts";
+import { changeMembership, transferLeadership } from "./member-admin.ts";
 import { recordsForTarget } from "./membership.ts";
 import type { ReplicaError } from "./replica-api.ts";
 
@@ -45,4 +45,13 @@ describe("a membership change", () => {
   it("is refused until the configuration in force is applied, which may have removed members (A7)", async () => {
     expect(await refusal(leaderThatApplied(19n, new Map()))).toBe("change-in-progress");
   });
+});
+
+it.each([
+  [{ reason: "not-a-voter" }, "member 0000000000000007 has no vote, or is about to lose it: choose a voter"],
+  [{ reason: "transferring", target: 8n }, "a transfer to member 0000000000000008 is in progress: try again"],
+])("a refused transfer of leadership says why, and what to do: %o", async (refused, advice) => {
+  const node = { transferLeadership: () => ({ ok: false, ...refused }) };
+  const leader = { ...leaderThatApplied(20n, new Map()), node } as unknown as Member;
+  await expect(transferLeadership(leader, 7n, { deadlineMs: 1000 })).rejects.toThrow(advice);
 });

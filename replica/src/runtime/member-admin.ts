@@ -2,6 +2,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { TRANSACTIONS_VERSION } from "../apply/cluster-version.ts";
 import { decodeInvitations, encodeMemberRecords } from "../apply/member-records.ts";
 import { isMember, membersOf } from "../raft/confchange/configuration.ts";
+import type { TransferRefusal } from "../raft/transfer.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
@@ -135,12 +136,24 @@ export async function transferLeadership(
     if (chosen === NO_MEMBER) throw transferError("there is no other voter that answers");
     if (chosen === member.id) return chosen;
     const result = member.node.transferLeadership(chosen);
-    if (!result.ok) throw transferError(`member ${formatId(chosen)} cannot lead: ${result.reason}`);
+    if (!result.ok) throw transferError(refusalText(result, chosen));
     return chosen;
   });
   const done = await member.awaitLeader(target, options.deadlineMs);
   if (!done) throw transferError(`member ${formatId(target)} did not become leader in time`);
   return { leaderId: target, term: member.node.term };
+}
+
+function refusalText(refusal: TransferRefusal, target: MemberId): string {
+  switch (refusal.reason) {
+    case "not-a-voter":
+      return `member ${formatId(target)} has no vote, or is about to lose it: choose a voter`;
+    case "transferring":
+      return `a transfer to member ${formatId(refusal.target)} is in progress: try again in a moment`;
+    case "not-leader":
+    case "already-leader":
+      return "the leader has changed: try again";
+  }
 }
 
 function transferError(why: string): ReplicaError {
