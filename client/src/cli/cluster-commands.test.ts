@@ -1,7 +1,8 @@
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { replica } from "../testing/client-harness.ts";
-import type { FakeReplica } from "../testing/fake-replica.ts";
+import { type FakeReplica, wireError } from "../testing/fake-replica.ts";
 
 /** A replica that lists itself as the only member, or the replica at `memberUrl`. */
 async function replicaOf(clusterId: bigint, memberUrl?: string): Promise<FakeReplica> {
@@ -43,4 +44,27 @@ test.each(["health", "status --only", "hash --only"])("%s fails if --endpoints i
     code: 2,
     stderr: expect.stringContaining("--endpoints is empty"),
   });
+});
+
+describe.each(["status", "hash"])("%s does not blame the members", (command) => {
+  test("for an unusable token file", async () => {
+    const { url } = await replicaOf(0xc1n);
+    const run = await runCli(["--endpoints", url, "--token-file", "/dev/null", command]);
+    expect(run).toMatchObject({ code: 4, stdout: "", stderr: "rstore: --token-file: /dev/null is empty\n" });
+  });
+
+  test("for a refused caller", async () => {
+    const fake = await replicaOf(0xc1n);
+    const refuse = (): never => {
+      throw wireError(Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED);
+    };
+    fake.hooks.maintenance = { ...fake.hooks.maintenance, [command === "hash" ? "hash" : "status"]: refuse };
+    expect(await runCli(["--endpoints", fake.url, command])).toMatchObject({ code: 4, stdout: "" });
+  });
+});
+
+test("version names an unusable token file", async () => {
+  const { url } = await replicaOf(0xc1n);
+  const run = await runCli(["--endpoints", url, "--token-file", "/dev/null", "version"]);
+  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("/dev/null is empty") });
 });

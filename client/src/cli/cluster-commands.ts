@@ -31,7 +31,8 @@ export function addClusterCommands(program: Command, io: CliIo): void {
           [
             `rstore ${version}`,
             ...replicas.map(
-              ({ endpoint, result }) => `replica ${endpoint} ${result?.version ?? "(no answer)"}`,
+              ({ endpoint, result, error }) =>
+                `replica ${endpoint} ${result?.version ?? `(${isRefusedCaller(error) ? error?.message : "no answer"})`}`,
             ),
           ].join("\n"),
       );
@@ -65,6 +66,16 @@ async function resultOf<T>(endpoint: string, call: () => Promise<T>): Promise<En
     if (error instanceof RstoreError) return { endpoint, error };
     throw error;
   }
+}
+
+function isRefusedCaller(error: RstoreError | undefined): boolean {
+  return error?.reason === "unauthenticated" || error?.reason === "permission-denied";
+}
+
+/** A wrong password or an unusable token is no fault of the members, and must not look like an outage. */
+function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): void {
+  const refused = all.find(({ error }) => isRefusedCaller(error));
+  if (refused !== undefined && all.every(({ result }) => result === undefined)) throw refused.error;
 }
 
 /** After one replica has answered, the others get only this much time. */
@@ -140,6 +151,7 @@ function addStatus(program: Command, io: CliIo): void {
       const context = new CommandContext(io, command);
       const endpoints = await allEndpoints(context, flags.only === true);
       const all = await eachStatus(context, endpoints);
+      throwIfCallerRefused(all);
       await context.print(all.map(statusJson), async () =>
         [await statusTable(all), ...clusterVersionText(all)].join("\n"),
       );
@@ -340,6 +352,7 @@ function addHash(program: Command, io: CliIo): void {
           return askOne(context, endpoint, (client) => client.hash({ revision, endpoint }), timeoutMs);
         }),
       );
+      throwIfCallerRefused(all);
       const hashes = new Set(all.flatMap(({ result }) => (result === undefined ? [] : [comparable(result)])));
       const split = flags.only === true ? undefined : splitText(statuses.map(({ result }) => result));
       const equal =

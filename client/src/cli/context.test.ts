@@ -62,3 +62,16 @@ test.each(["", "\n"])("a token file with %j is reported as empty, and is read ag
   writeFileSync(join(folder, "token"), "first");
   expect(await tokenOf(context)).toBe("first");
 });
+
+test.each(["utf8", "utf16le"] as const)(
+  "a token is read from a file in %s with a byte-order mark",
+  async (as) => {
+    writeFileSync(join(folder, "token"), "\uFEFFfirst\r\n", as);
+    expect(await tokenOf(contextWith({ tokenFile: "token" }))).toBe("first");
+  },
+);
+
+test("a token file with other text is named in the error", async () => {
+  writeFileSync(join(folder, "token"), "first\nsecond\n");
+  await expect(tokenOf(contextWith({ tokenFile: "token" }))).rejects.toThrow("token must contain one token");
+});

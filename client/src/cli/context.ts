@@ -2,6 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
+import { decodeText } from "@rstore/proto/program/text-file";
 import type { Command } from "commander";
 import type { Client } from "../client.ts";
 import { memberUrl, normalUrl } from "../normal-url.ts";
@@ -130,9 +131,10 @@ export class CommandContext {
   }
 
   #token(tokenFile: string): string {
-    const token = this.#file("--token-file", tokenFile).toString();
-    if (token.trim() === "") throw new CliError(exitCodes.usage, `--token-file: ${tokenFile} is empty`);
-    return token;
+    const token = decodeText(this.#file("--token-file", tokenFile)).trim();
+    if (/^[!-~]+$/.test(token)) return token;
+    const flaw = token === "" ? "is empty" : "must contain one token and nothing else";
+    throw new CliError(exitCodes.usage, `--token-file: ${tokenFile} ${flaw}`);
   }
 
   #authority(caFile: string): TlsOptions {
