@@ -1,7 +1,7 @@
 import { type BackupTime, decodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
 import { openBackup } from "./open-backup.ts";
-import { backupsOf } from "./plan-restore.ts";
+import { expectBackupsOf } from "./plan-restore.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -29,7 +29,7 @@ export async function findRevision(
   entries: readonly BackupEntry[],
   { clusterId, timeMs, key }: TimeGoal,
 ): Promise<FoundRevision> {
-  const own = backupsOf(entries, clusterId);
+  const own = expectBackupsOf(entries, target.name, clusterId);
   let reached = 0;
   let reachedMs = 0;
   let oldestMs = Number.POSITIVE_INFINITY;
@@ -41,8 +41,7 @@ export async function findRevision(
     oldestMs = Math.min(oldestMs, entry.timeMs);
   }
   if (reached === 0) {
-    const since =
-      own.length === 0 ? "no backup" : `its first backup is of ${new Date(oldestMs).toISOString()}`;
+    const since = `its first backup is of ${new Date(oldestMs).toISOString()}`;
     throw new BackupError(`${target.name} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
   for (;;) {

@@ -59,20 +59,28 @@ export function newestReached(entries: readonly BackupEntry[], place: string): r
     .sort((a, b) => b.timeMs - a.timeMs);
 }
 
-/** Chooses the backups for a revision. Throws a BackupError that names what is missing. */
-export function planRestore(entries: readonly BackupEntry[], place: string, goal: Goal = {}): RestorePlan {
-  const own = backupsOf(entries, goal.clusterId);
+/** The backups of one cluster. Throws a BackupError that names the other clusters if it has none. */
+export function expectBackupsOf(
+  entries: readonly BackupEntry[],
+  place: string,
+  clusterId: string | undefined,
+): readonly BackupEntry[] {
+  const own = backupsOf(entries, clusterId);
+  if (own.length > 0) return own;
   if (entries.length === 0 && /^s3:\/\/.*\/.*\.(?:backup|db)$/.test(place)) {
     throw new BackupError(
       `there is no backup below the prefix ${place}/. In S3, give the prefix of the backups, not one object. To use a single object, download it first`,
     );
   }
-  if (own.length === 0) {
-    const whose = goal.clusterId === undefined ? "" : ` of cluster ${goal.clusterId}`;
-    const others = clustersIn(entries).slice(0, CLUSTERS_SHOWN);
-    const list = others.length === 0 ? "" : [". It has backups of:", ...others].join("\n  ");
-    throw new BackupError(`${place} has no backup${whose}${list}`);
-  }
+  const whose = clusterId === undefined ? "" : ` of cluster ${clusterId}`;
+  const others = clustersIn(entries).slice(0, CLUSTERS_SHOWN);
+  const list = others.length === 0 ? "" : [". It has backups of:", ...others].join("\n  ");
+  throw new BackupError(`${place} has no backup${whose}${list}`);
+}
+
+/** Chooses the backups for a revision. Throws a BackupError that names what is missing. */
+export function planRestore(entries: readonly BackupEntry[], place: string, goal: Goal = {}): RestorePlan {
+  const own = expectBackupsOf(entries, place, goal.clusterId);
   const wanted = goal.revision ?? Number.POSITIVE_INFINITY;
   const copies = own
     .filter(({ afterRevision }) => afterRevision === 0)

@@ -63,3 +63,10 @@ test.each(["2026-05-04T10:00:00Z", "2026-05-04 12:00:00.0+0200", "Mon, 04 May 20
     expect(run.stderr).toContain("doesn't reach back to 2026-05-04T10:00:00.000Z");
   },
 );
+
+test("a restore to a time lists the clusters if --cluster names none of them", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  const run = await runCli(["restore", folder, "--cluster", "ab", "--time", "2026-05-04T10:00:00Z"]);
+  expect(run.stderr).toMatch(/has no backup of cluster ab\. It has backups of:\n {2}[0-9a-f]{16}, last at/);
+});
