@@ -3,7 +3,10 @@ import { decodeText } from "./text-file.ts";
 
 const pemCertificates = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-const pemBlocks = /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)/g;
+const BEGIN_CERTIFICATE = "-----BEGIN CERTIFICATE-----";
+/** Also matches the first line of a certificate that is cut off, so that {@link firstCertificate} finds it. */
+const pemBlocks =
+  /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)|-----BEGIN CERTIFICATE-----/g;
 const base64 = /^[A-Za-z0-9+/]+=*$/;
 const lines = /.{1,64}/g;
 /** `-----BEGIN` in base64. */
@@ -24,7 +27,11 @@ export function decodePem(bytes: Uint8Array): Buffer {
 
 /** Checks all certificates of a file, because OpenSSL ignores what follows a damaged one. */
 export function firstCertificate(pem: Buffer, file: string): X509Certificate {
-  const found = pem.toString("latin1").match(pemCertificates) ?? [];
+  const contents = pem.toString("latin1");
+  const found = contents.match(pemCertificates) ?? [];
+  if (contents.split(BEGIN_CERTIFICATE).length - 1 > found.length) {
+    throw new Error(`${file} contains a certificate that is cut off or damaged`);
+  }
   try {
     const [first] = found.map((text) => new X509Certificate(text));
     if (first !== undefined) return first;

@@ -34,3 +34,13 @@ it("says that a file with the data of a Secret must be decoded", async () => {
     await expect(read()).rejects.toThrow("`base64 -d`");
   }
 });
+
+it.each([
+  ["at the end", (whole: string) => whole + whole.slice(0, 200)],
+  ["before another one", (whole: string) => whole.slice(0, 200) + whole],
+])("a file of authorities is refused if a certificate %s is cut off", async (_where, bundle) => {
+  const files = await authority.issue("server");
+  const caFile = `${files.certFile}.ca`;
+  writeFileSync(caFile, bundle(authority.cert));
+  await expect(readCertificate({ ...files, caFile })).rejects.toThrow("a certificate that is cut off");
+});
