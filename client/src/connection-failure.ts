@@ -2,7 +2,6 @@
 const untrusted: ReadonlySet<string | undefined> = new Set([
   "DEPTH_ZERO_SELF_SIGNED_CERT",
   "SELF_SIGNED_CERT_IN_CHAIN",
-  "UNABLE_TO_GET_ISSUER_CERT",
   "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
 ]);
 /** OpenSSL takes the first bytes of a plain answer for a record of TLS. */
@@ -25,6 +24,8 @@ export function connectionFailure(error: Error): string {
   const { code, message, cert } = error as SystemError;
   if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE")
     return "its certificate is not from a trusted authority, or comes without the intermediate certificates";
+  if (code === "UNABLE_TO_GET_ISSUER_CERT")
+    return "its certificate can't be verified: the authorities given here lack the root certificate";
   if (untrusted.has(code)) return `its certificate is not from a trusted authority (${message})`;
   if (code === "CERT_HAS_EXPIRED") return "its certificate has expired";
   if (code === "CERT_NOT_YET_VALID") return "its certificate is not valid yet, or the clock here is late";

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { connectionFailure } from "../connection-failure.ts";
 import { RstoreError } from "../errors.ts";
 import { adviceFrom } from "./exit-codes.ts";
 
@@ -26,4 +27,14 @@ it("a revision that is not reached is not reported as a missing majority", () =>
 it("advice refers to the logs of the replicas by the request id", () => {
   const lost = new RstoreError("outcome-unknown", "no answer", { facts: { requestId: "3f9a1c2b00-1a" } });
   expect(adviceFrom(lost)).toMatch(/request 3f9a1c2b00-1a\.$/);
+});
+
+it("a caller whose own certificate is refused is not advised to change that of the replica", () => {
+  const refused = "the certificate of the caller is not accepted: it expired at 2026-05-04T10:00:00.000Z";
+  expect(adviceFrom(new RstoreError("unavailable", refused))).toMatch(/--cert-file/);
+});
+
+it("an authority's file without the root certificate gets its own advice", () => {
+  const error = Object.assign(new Error("unable to get issuer"), { code: "UNABLE_TO_GET_ISSUER_CERT" });
+  expect(adviceFrom(new RstoreError("unavailable", connectionFailure(error)))).toMatch(/append the root/);
 });

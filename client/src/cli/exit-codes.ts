@@ -74,6 +74,12 @@ export function adviceFrom(error: unknown): string | undefined {
       if (/ENOTFOUND|EAI_AGAIN/.test(error.message)) {
         return "the host name is unknown: give client URLs, such as --endpoints http://127.0.0.1:4001,http://127.0.0.1:4002.";
       }
+      if (error.message.includes("certificate of the caller")) {
+        return "give a certificate that the replica accepts by --cert-file and --key-file: see docs/guide/tls.md.";
+      }
+      if (error.message.includes("lack the root certificate")) {
+        return "append the root certificate to the file in --ca-file: an intermediate one alone is not trusted.";
+      }
       if (error.message.includes("without the intermediate certificates")) {
         return "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE. If that is given, append the intermediate certificates to the certificate file of the replica.";
       }
@@ -83,7 +89,7 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.message.includes("certificate is for other hosts")) {
         return "name the replica in --endpoints as its certificate does, or have one issued for this name.";
       }
-      if (/certificate has expired|not valid yet|certificate of the caller/.test(error.message)) {
+      if (/certificate has expired|not valid yet/.test(error.message)) {
         return "have a new certificate issued. Replicas read new files by themselves.";
       }
       if (error.message.includes("requires a certificate")) {

@@ -119,7 +119,7 @@ async function atGivenPeer<T>(call: Promise<T>): Promise<T> {
       error instanceof RstoreError && (error.reason === "unavailable" || error.reason === "unimplemented");
     if (!isElsewhere) throw error;
     const advice = error.message.includes("certificate of the caller")
-      ? "give the certificate of an administrator by --cert-file and --key-file"
+      ? "give a valid certificate of an administrator by --cert-file and --key-file"
       : "give the URL of a replica's peer port, 4101 by default";
     const message = `${error.message}; ${advice}`;
     throw new CliError(exitCodeFrom(error), message, { cause: error });

@@ -225,21 +225,32 @@ describe("certificates of clients", () => {
   });
 
   it.each([
-    ["of a foreign authority", () => foreign.issue("one")],
-    ["that expired", () => authority.issue("old", { endsMs: Date.now() - 60_000 })],
-    ["that is not yet valid", () => authority.issue("new", { startsMs: Date.now() + 60_000 })],
-  ])("%s are refused, also when the caller resumes a TLS session", async (_name, issue) => {
-    const { url } = await start({ caFile: authority.caFile });
-    const identity = await issue();
-    expect(await get(`${url}/status`, identity)).toEqual([
-      400,
-      "the certificate of the caller is not accepted\n",
-    ]);
-    expect(await refusalOf(sessionTo(url, identity))).toBe(constants.NGHTTP2_INADEQUATE_SECURITY);
-    const ticket = await ticketFrom(url, identity);
-    expect((await get(`${url}/status`, { ...identity, session: ticket } as object))[0]).toBe(400);
-    expect((await get(`${url}/status`, { session: ticket } as object))[0]).toBe(400);
-  });
+    [
+      "of a foreign authority",
+      () => foreign.issue("one"),
+      "it is not from an authority that the port trusts",
+    ],
+    ["that expired", () => authority.issue("old", { endsMs: Date.now() - 60_000 }), "it expired at 2"],
+    [
+      "that is not yet valid",
+      () => authority.issue("new", { startsMs: Date.now() + 60_000 }),
+      "it is not valid before 2",
+    ],
+  ])(
+    "%s are refused with the reason, also when the caller resumes a TLS session",
+    async (_name, issue, why) => {
+      const { url } = await start({ caFile: authority.caFile });
+      const identity = await issue();
+      expect(await get(`${url}/status`, identity)).toEqual([
+        400,
+        expect.stringContaining(`the certificate of the caller is not accepted: ${why}`),
+      ]);
+      expect(await refusalOf(sessionTo(url, identity))).toBe(constants.NGHTTP2_INADEQUATE_SECURITY);
+      const ticket = await ticketFrom(url, identity);
+      expect((await get(`${url}/status`, { ...identity, session: ticket } as object))[0]).toBe(400);
+      expect((await get(`${url}/status`, { session: ticket } as object))[0]).toBe(400);
+    },
+  );
 });
 
 function ticketFrom(url: string, identity: { cert: string; key: string }): Promise<Buffer> {

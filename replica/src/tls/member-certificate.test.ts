@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Issued } from "@rstore/proto/certificates/issue";
 import { opensslAuthority } from "@rstore/proto/testing/test-authority";
-import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { ReplicaEvents } from "../events.ts";
 import { openPeerTls, type PeerTls } from "./peer-tls.ts";
 
@@ -108,4 +108,14 @@ it("a member's certificate is accepted if its file also has the intermediate cer
   const { cert, key } = ofSite();
   save({ cert: cert + site.cert, key });
   expect((await open()).problems(Date.now())).toEqual([]);
+});
+
+it("a member whose file of authorities has only an intermediate one reports the missing root", async () => {
+  const { cert, key } = ofSite();
+  save({ cert: cert + site.cert, key });
+  writeFileSync(files.caFile, site.cert);
+  onTestFinished(() => writeFileSync(files.caFile, root.cert));
+  expect((await open()).problems(Date.now())).toEqual([
+    expect.stringContaining("lacks the root certificate"),
+  ]);
 });

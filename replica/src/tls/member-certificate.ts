@@ -4,11 +4,7 @@ import { duplexPair } from "node:stream";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import type { Certificate, CertificateFiles } from "./certificate.ts";
 import { callerFrom, hostOf } from "./port-caller.ts";
-import { reasonOf } from "./tls-acceptor.ts";
-
-/** Errors of OpenSSL for a certificate without its issuer. */
-const isWithoutIssuer =
-  /^(UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT_IN)/;
+import { isWithoutIssuer, reasonOf } from "./tls-acceptor.ts";
 
 /**
  * Returns why other members with the same authorities would refuse this member's certificate, as text that follows "it", such
@@ -25,6 +21,7 @@ export async function memberRefusal(
   const error = await connectToItself(certificate);
   if (error === undefined || /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(error)) return undefined;
   if (error === "INVALID_PURPOSE") return "is not issued for both servers and clients (extendedKeyUsage)";
+  if (error === "UNABLE_TO_GET_ISSUER_CERT") return `can't be verified: ${caFile} lacks the root certificate`;
   if (!isWithoutIssuer.test(error)) return `can't be verified by ${caFile}: ${error}`;
   return `was not issued by an authority in ${caFile}, or ${certFile} lacks an intermediate certificate`;
 }

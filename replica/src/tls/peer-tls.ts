@@ -41,5 +41,8 @@ function judge(certificate: X509Certificate | undefined, isRequired: boolean): C
     return isRequired ? { why: "it has no certificate", message: certificateRequired } : undefined;
   }
   if (callerFrom(certificate) !== undefined) return undefined;
-  return { why: "its certificate is that of a client", message: certificateRefused };
+  return {
+    why: "its certificate is that of a client",
+    message: `${certificateRefused}: it is that of a client`,
+  };
 }

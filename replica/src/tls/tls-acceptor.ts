@@ -90,9 +90,27 @@ export class TlsAcceptor {
   #judge(socket: TLSSocket): CallerRefusal | undefined {
     const certificate = socket.getPeerX509Certificate();
     if (socket.authorized || certificate === undefined) return this.#options.judge?.(certificate);
-    const why = `its certificate is not accepted: ${socket.authorizationError}`;
-    return { why, message: certificateRefused };
+    const code = String(socket.authorizationError);
+    const why = `its certificate is not accepted: ${code}`;
+    return { why, message: `${certificateRefused}: ${flawText(code, certificate)}` };
   }
+}
+
+/** Errors of OpenSSL for a certificate without its issuer. */
+export const isWithoutIssuer =
+  /^(UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT_IN)/;
+
+/** Explains a code of OpenSSL. The codes for dates may refer to any certificate of the chain. */
+function flawText(code: string, { validFromDate, validToDate }: X509Certificate): string {
+  const nowMs = Date.now();
+  if (nowMs >= validToDate.getTime()) return `it expired at ${validToDate.toISOString()}`;
+  if (nowMs < validFromDate.getTime()) return `it is not valid before ${validFromDate.toISOString()}`;
+  if (code === "CERT_HAS_EXPIRED") return "its authority has expired";
+  if (code === "INVALID_PURPOSE") return "it is not issued for clients (extendedKeyUsage)";
+  if (code === "UNABLE_TO_GET_ISSUER_CERT")
+    return "the port's file of authorities lacks the root certificate";
+  if (!isWithoutIssuer.test(code)) return code;
+  return "it is not from an authority that the port trusts, or comes without its intermediate certificates";
 }
 
 /** Identifies an open connection. Node.js doesn't provide the socket below a TLS socket. */
