@@ -140,7 +140,10 @@ export async function transferLeadership(
     return chosen;
   });
   const done = await member.awaitLeader(target, options.deadlineMs);
-  if (!done) throw transferError(`member ${formatId(target)} did not become leader in time`);
+  if (!done)
+    throw transferError(
+      `member ${formatId(target)} did not become leader in time: it may be down, or lag behind`,
+    );
   return { leaderId: target, term: member.node.term };
 }
 
