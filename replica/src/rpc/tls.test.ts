@@ -251,6 +251,14 @@ describe("certificates of clients", () => {
       expect((await get(`${url}/status`, { session: ticket } as object))[0]).toBe(400);
     },
   );
+
+  it("that are refused get a response with the reason over HTTP/2 too, because curl shows no GOAWAY frame", async () => {
+    const { url } = await start({ caFile: authority.caFile });
+    const session = sessionTo(url, await authority.issue("old", { endsMs: Date.now() - 60_000 }));
+    const stream = session.request({ ":path": "/status", accept: "*/*" }).on("error", () => {});
+    const [[fields], [body]] = await Promise.all([once(stream, "response"), once(stream, "data")]);
+    expect([fields[":status"], String(body)]).toEqual([400, expect.stringContaining("it expired at")]);
+  });
 });
 
 function ticketFrom(url: string, identity: { cert: string; key: string }): Promise<Buffer> {

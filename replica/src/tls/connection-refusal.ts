@@ -1,12 +1,14 @@
 import type { Socket } from "node:net";
 import { readFirstRequest } from "@rstore/proto/http2/first-request";
-import { FrameWriter, frameFlags } from "@rstore/proto/http2/frames";
+import { FrameWriter, frameFlags, frameTypes } from "@rstore/proto/http2/frames";
 import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import { errorCodes } from "@rstore/proto/http2/types";
 
 export const httpsRequired = "this port requires TLS: use an https URL";
 export const certificateRefused = "the certificate of the caller is not accepted";
 export const certificateRequired = "this port requires a certificate of a member or an administrator";
+
+const plainText = "text/plain; charset=utf-8";
 
 /** Sends the reason of the refusal in the connection's protocol, and ends the connection. */
 export function refuse(socket: Socket, protocol: "http1" | "http2", reason: string): void {
@@ -22,7 +24,7 @@ export function refuse(socket: Socket, protocol: "http1" | "http2", reason: stri
 
 function http1Refusal(reason: string): string {
   const body = `${reason}\n`;
-  const fields = ["content-type: text/plain; charset=utf-8", `content-length: ${Buffer.byteLength(body)}`];
+  const fields = [`content-type: ${plainText}`, `content-length: ${Buffer.byteLength(body)}`];
   return `HTTP/1.1 400 Bad Request\r\n${fields.join("\r\n")}\r\nconnection: close\r\n\r\n${body}`;
 }
 
@@ -30,8 +32,8 @@ function http1Refusal(reason: string): string {
 const grpcFailedPrecondition = "9";
 
 /**
- * Waits for a request, because clients of gRPC show its status and not the reason of a GOAWAY frame. Other clients read
- * that.
+ * Waits for a request, because clients of gRPC, curl and browsers show its response and not the reason of a GOAWAY frame.
+ * Members and the client library read that frame. Unlike curl and browsers, they send no field `accept`.
  */
 function refuseHttp2(socket: Socket, reason: string): void {
   const frames = new FrameWriter();
@@ -39,8 +41,14 @@ function refuseHttp2(socket: Socket, reason: string): void {
   socket.write(frames.take());
   readFirstRequest(socket, (streamId, fields) => {
     const isGrpc = fields["content-type"]?.startsWith("application/grpc") === true;
+    const showsText = fields.accept !== undefined;
     if (isGrpc) frames.headers(frameFlags.endStream, streamId, grpcRefusal(reason));
-    frames.goAway(isGrpc ? streamId : 0, errorCodes.inadequateSecurity, reason);
+    else if (showsText) {
+      frames.headers(0, streamId, encodeHeaders({ ":status": 400, "content-type": plainText }));
+      const body = fields[":method"] === "HEAD" ? "" : `${reason}\n`;
+      frames.frame(frameTypes.data, frameFlags.endStream, streamId, Buffer.from(body));
+    }
+    frames.goAway(isGrpc || showsText ? streamId : 0, errorCodes.inadequateSecurity, reason);
     socket.end(frames.take());
   });
 }
