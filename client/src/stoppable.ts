@@ -7,21 +7,18 @@ type Values<T> = AsyncGenerator<T, void, undefined>;
  * pending `next`, so the watch of a destroyed stream would stay open until its keys change. When `stopping` is aborted,
  * the generator must throw the reason.
  *
- * The iterators of a watch share one controller, and only the first one that is used may abort it. `isTaken` returns
- * whether an iterator has been used.
+ * If several generators share the controller, `mayStop` returns whether this one may abort it.
  */
 export function stoppable<T>(
   generator: Values<T>,
   stopping: AbortController,
-  isTaken: () => boolean = () => false,
+  mayStop: () => boolean = () => true,
 ): Values<T> {
   const next = generator.next.bind(generator);
-  let isFirst: boolean | undefined;
   const stopFirst =
     <Argument, Result>(method: (argument: Argument) => Result) =>
     (argument: Argument): Result => {
-      isFirst ??= !isTaken();
-      if (isFirst) stopping.abort(new RstoreError("canceled", "the loop has ended"));
+      if (mayStop()) stopping.abort(new RstoreError("canceled", "the loop has ended"));
       return method.call(generator, argument);
     };
   const endIfStopped = (error: unknown): IteratorReturnResult<void> => {
@@ -29,10 +26,7 @@ export function stoppable<T>(
     return { done: true, value: undefined };
   };
   return Object.assign(generator, {
-    next: () => {
-      isFirst ??= !isTaken();
-      return next().catch(endIfStopped);
-    },
+    next: () => next().catch(endIfStopped),
     return: stopFirst(generator.return),
     throw: stopFirst(generator.throw),
   });

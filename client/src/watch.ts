@@ -31,6 +31,8 @@ const silenceMaxMs = 3 * progressIntervalMs;
 /** The number of keys of a state per group. */
 const stateStepKeys = 1_000;
 
+type Groups = AsyncGenerator<WatchChanges, void, undefined>;
+
 /** The changes of some keys. It can be read by one loop. See {@link Keyspace.watch}. */
 export class Watch implements AsyncIterable<WatchEvent> {
   readonly #calls: Calls;
@@ -44,6 +46,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #changes = this.#run();
   /** The first group, which is read ahead to start the watch. */
   #first: Promise<IteratorResult<WatchChanges, void>> | undefined;
+  /** The first iterator that was read or ended. Only this one can read or end the watch. */
+  #owner: symbol | undefined;
+  /** Whether the owner has been read. */
   #isLooped = false;
   #revision: bigint;
   /** In another cluster, the watch would miss all changes until that cluster reaches its position. */
@@ -89,21 +94,27 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
-    return stoppable(this.#events(), this.#stopping, () => this.#isTaken);
+    return this.#iterator((groups) => this.#events(groups));
   }
 
   /** Returns the events in groups. An empty group means that nothing has changed up to its revision. */
   changes(): AsyncGenerator<WatchChanges, void, undefined> {
-    return stoppable(this.#groups(), this.#stopping, () => this.#isTaken);
+    return this.#iterator((groups) => groups);
   }
 
-  /** Whether a loop has begun, or an iterator has ended the watch before its first read. */
-  get #isTaken(): boolean {
-    return this.#isLooped || this.#stopping.signal.aborted;
+  #iterator<T>(
+    read: (groups: Groups) => AsyncGenerator<T, void, undefined>,
+  ): AsyncGenerator<T, void, undefined> {
+    const id = Symbol();
+    const claim = (): boolean => {
+      this.#owner ??= id;
+      return this.#owner === id;
+    };
+    return stoppable(read(this.#groups(claim)), this.#stopping, claim);
   }
 
-  async *#events(): AsyncGenerator<WatchEvent, void, undefined> {
-    for await (const { events, isState } of this.#groups()) {
+  async *#events(groups: Groups): AsyncGenerator<WatchEvent, void, undefined> {
+    for await (const { events, isState } of groups) {
       const end = this.#revision;
       for (const [index, event] of events.entries()) {
         const next = events[index + 1];
@@ -115,8 +126,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  async *#groups(): AsyncGenerator<WatchChanges, void, undefined> {
-    if (this.#isTaken) throw invalidField("watch", "can be used by only one loop: create another watch");
+  async *#groups(claim: () => boolean): Groups {
+    if (!claim()) throw invalidField("watch", "can be used by only one loop: create another watch");
     this.#isLooped = true;
     const changes = this.#changes;
     try {
@@ -133,7 +144,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     }
   }
 
-  async *#run(): AsyncGenerator<WatchChanges, void, undefined> {
+  async *#run(): Groups {
     const { current, signal: given } = this.#options;
     const stopped = this.#stopping.signal;
     try {
@@ -147,7 +158,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /** Returns the present keys. The watch continues with the revision after them. */
-  async *#state(signal: AbortSignal): AsyncGenerator<WatchChanges, void, undefined> {
+  async *#state(signal: AbortSignal): Groups {
     const { prefix, key, rangeEnd, toEnd } = this.#target;
     const isOne = !prefix && !toEnd && rangeEnd.length === 0;
     const range = create(RangeRequestSchema, { key, rangeEnd: isOne ? keyAfter(key) : rangeEnd, prefix });
@@ -175,11 +186,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     yield takeGroup(false);
   }
 
-  async *#follow(
-    endpoint: Endpoint,
-    signal: AbortSignal,
-    heard: () => void,
-  ): AsyncGenerator<WatchChanges, void, undefined> {
+  async *#follow(endpoint: Endpoint, signal: AbortSignal, heard: () => void): Groups {
     const { previous, only } = this.#options;
     const position = this.#position;
     const target: Omit<WatchTarget, "$typeName" | "$unknown"> = {
