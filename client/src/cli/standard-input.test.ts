@@ -1,7 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, openSync } from "node:fs";
-import { devNull } from "node:os";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
@@ -11,15 +12,22 @@ import { exitCodes } from "./exit-codes.ts";
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
 
 test.each([
-  ["is not open for reading", devNull, "w"],
-  ["is a folder", fileURLToPath(new URL(".", import.meta.url)), "r"],
-])("put stores nothing if standard input %s", async (problem, path, flags) => {
+  ["0> /dev/null", "is not open for reading"],
+  ["0> file", "is not open for reading"],
+  ["< .", "is a folder"],
+  // Bash opens a datagram socket for this name. Nothing is sent.
+  ["< /dev/udp/127.0.0.1/$PORT", "is not a file, a pipe or a stream socket"],
+])("put with %s stores nothing, because standard input %s", async (redirection, problem) => {
   const fake = await replica();
-  const input = openSync(path, flags);
-  onTestFinished(() => closeSync(input));
-  const argv = [rstore, "--endpoints", fake.url, "put", "a"];
-  const child = spawn(process.execPath, argv, { stdio: [input, "ignore", "pipe"] });
-  const [message, [code]] = await Promise.all([text(child.stderr!), once(child, "exit")]);
+  const cwd = mkdtempSync(join(tmpdir(), "rstore-input-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const command = [process.execPath, rstore, "--endpoints", fake.url, "put", "a"];
+  const script = `PORT=${new URL(fake.url).port}; exec "$@" ${redirection}`;
+  const child = spawn("bash", ["-c", script, "bash", ...command], {
+    cwd,
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  const [message, [code]] = await Promise.all([text(child.stderr), once(child, "exit")]);
   expect(message).toContain(`this command reads standard input, which ${problem}`);
   expect(code).toBe(exitCodes.error);
   expect(await clientOf([fake]).getText("a")).toBeUndefined();

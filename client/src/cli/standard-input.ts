@@ -1,4 +1,5 @@
-import { fstatSync, readvSync } from "node:fs";
+import { fstatSync, ReadStream, readvSync } from "node:fs";
+import { Socket } from "node:net";
 import { Readable } from "node:stream";
 import { isatty } from "node:tty";
 import { CliError, exitCodes } from "./exit-codes.ts";
@@ -16,16 +17,20 @@ export function openStandardInput(): Readable {
 }
 
 function inputProblem(): string | undefined {
-  const stats = fstatSync(0);
-  // Node.js treats a folder as empty input, so `put` would replace a value with an empty one.
-  if (stats.isDirectory()) return "is a folder";
-  // `nohup` replaces a terminal with /dev/null, which it opens only for writing.
-  if (!stats.isCharacterDevice() || isatty(0)) return undefined;
+  if (isatty(0)) return undefined;
+  if (!isOpenForReading()) return "is not open for reading, as under nohup";
+  if (process.stdin instanceof ReadStream || process.stdin instanceof Socket) return undefined;
+  // Node.js treats every other kind as empty input, so `put` would replace a value with an empty one.
+  return fstatSync(0).isDirectory() ? "is a folder" : "is not a file, a pipe or a stream socket";
+}
+
+/** `nohup` replaces a terminal with /dev/null, which it opens only for writing. */
+function isOpenForReading(): boolean {
   try {
     // Unlike readSync, this passes a read of no bytes to the system.
     readvSync(0, [new Uint8Array(0)]);
+    return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EBADF") return "is not open for reading, as under nohup";
+    return (error as NodeJS.ErrnoException).code !== "EBADF";
   }
-  return undefined;
 }
