@@ -1,13 +1,20 @@
 import { PassThrough } from "node:stream";
-import type { Plan, PlanInput, StoredResource } from "@rstore/operator/local";
+import type { Plan, PlanInput, SlotAddress, StoredResource } from "@rstore/operator/local";
 import { expect, test } from "vitest";
 import { EventPrinter } from "./event-printer.ts";
 import { LocalOutput } from "./local-output.ts";
 
-test("a missing leader is reported as trouble only after the store was ready", () => {
+function newPrinter(): { printer: EventPrinter; printed: () => string } {
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
   const output = new LocalOutput({ stdin, stdout, stderr, env: {}, cwd: "/" });
   const printer = new EventPrinter(output, { clientPort: 4001, peerPort: 4101, metricsPort: 4201 }, "/store");
+  const printed = (): string =>
+    stdout.readableLength === 0 ? "" : String(stdout.read(stdout.readableLength));
+  return { printer, printed };
+}
+
+test("a missing leader is reported as trouble only after the store was ready", () => {
+  const { printer, printed } = newPrinter();
   const lost = { level: "trouble", reason: "NotObserved", message: "no member answered" };
   const turn = (isReady: boolean, findings: readonly object[]): string => {
     const status = {
@@ -25,9 +32,26 @@ test("a missing leader is reported as trouble only after the store was ready", (
       { findings, steps: [] } as unknown as Plan,
       {} as PlanInput,
     );
-    return String(stdout.read() ?? "");
+    return printed();
   };
   expect(turn(false, [lost])).toBe("rstore | waiting until a majority of the replicas answers\n");
   expect(turn(true, [])).toContain("rstore is ready");
   expect(turn(false, [lost])).toBe("rstore | NotObserved: no member answered\n");
+});
+
+test("lost connections between replicas are not printed while all replicas stop", () => {
+  const { printer, printed } = newPrinter();
+  const log = (slot: number, ...lines: readonly string[]): void => {
+    for (const line of lines) printer.onReplicaLine({ slot, name: `r${slot}` } as SlotAddress, line);
+  };
+  const lost = "[08:42:01.945] WARN: the connection to member 9fd18bfb7d193819 is lost: closed";
+  log(0, lost);
+  expect(printed()).toContain(lost);
+  printer.end();
+  log(0, lost);
+  log(1, "ERROR: first");
+  log(0, '    msgId: "peer.lost"');
+  log(1, "    field: 1");
+  log(0, "ERROR: second");
+  expect(printed()).toBe("r1     | ERROR: first\nr1     |     field: 1\nr0     | ERROR: second\n");
 });

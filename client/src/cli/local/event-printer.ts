@@ -38,6 +38,9 @@ const adviceByReason: Readonly<Record<string, (wipe: string) => string>> = {
   TwoClusters: () => "Move the directories of the other cluster away",
 };
 
+/** The first line of the log record `peer.lost`. */
+const peerLost = / WARN: the connection to member \w+ is lost/;
+
 /** Prints what happens to the cluster, each event once. */
 export class EventPrinter implements LocalStoreEvents {
   readonly #output: LocalOutput;
@@ -51,6 +54,8 @@ export class EventPrinter implements LocalStoreEvents {
   #isReady = false;
   #wasSettled = false;
   #isEnding = false;
+  /** Slots whose current log record is not printed. */
+  readonly #muted = new Set<number>();
 
   constructor(output: LocalOutput, ports: Ports, folder: string) {
     this.#output = output;
@@ -68,8 +73,12 @@ export class EventPrinter implements LocalStoreEvents {
     this.#isEnding = true;
   }
 
-  readonly onReplicaLine = (address: SlotAddress, line: string): void =>
-    this.#output.printReplicaLine(address, line);
+  readonly onReplicaLine = (address: SlotAddress, line: string): void => {
+    // The fields of a record follow on indented lines.
+    if (!line.startsWith(" ")) this.#muted.delete(address.slot);
+    if (this.#isEnding && peerLost.test(line)) this.#muted.add(address.slot);
+    if (!this.#muted.has(address.slot)) this.#output.printReplicaLine(address, line);
+  };
 
   readonly onReplicaNote = ({ name }: SlotAddress, text: string): void => {
     if (!this.#isEnding) this.#output.print(`${name} ${text}`);
