@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import type { CliIo } from "./context.ts";
+import { clearProgressBar } from "./copy/progress-bar.ts";
 import { Descendants } from "./descendants.ts";
 import { CliError } from "./exit-codes.ts";
 import { isUnderNohup } from "./nohup.ts";
@@ -99,8 +100,13 @@ export function takeSignals(
   signals: readonly NodeJS.Signals[] = passed,
 ): () => void {
   const taken = signals.filter((signal) => signal !== "SIGHUP" || !isUnderNohup);
-  for (const signal of taken) process.on(signal, listener);
+  const onSignal = (signal: NodeJS.Signals): void => {
+    // The listener may print a message.
+    clearProgressBar();
+    listener(signal);
+  };
+  for (const signal of taken) process.on(signal, onSignal);
   return () => {
-    for (const signal of taken) process.off(signal, listener);
+    for (const signal of taken) process.off(signal, onSignal);
   };
 }

@@ -1,5 +1,6 @@
 import { PassThrough } from "node:stream";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { takeSignals } from "../child-command.ts";
 import { ProgressBar } from "./progress-bar.ts";
 
 function drawnIn(columns: number): string {
@@ -14,4 +15,13 @@ test("the bar is cut to a narrow terminal, where a wrapped line could not be dra
 
 test("the bar is whole on a terminal that reports no width", () => {
   expect(drawnIn(0)).toMatch(/500 keys, .* left$/);
+});
+
+test("the message about a signal is not printed on the line of the bar", () => {
+  const stderr = Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY: true });
+  onTestFinished(takeSignals((signal) => stderr.write(`${signal}\n`), ["SIGUSR2"]));
+  new ProgressBar({ stderr }, "copying").show(1);
+  stderr.read();
+  process.emit("SIGUSR2", "SIGUSR2");
+  expect(stderr.read()).toBe("\r\x1b[KSIGUSR2\n");
 });

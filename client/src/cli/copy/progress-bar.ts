@@ -3,13 +3,21 @@ import type { CliIo } from "../context.ts";
 const drawEveryMs = 200;
 const barCharacters = 24;
 
+/** The terminal whose last line is a bar. */
+let drawnOn: CliIo["stderr"] | undefined;
+
+/** Clears the line of the bar, if one is drawn, for other output. */
+export function clearProgressBar(): void {
+  drawnOn?.write("\r\x1b[K");
+  drawnOn = undefined;
+}
+
 /** Shows the progress of an export or import in one line of a terminal. */
 export class ProgressBar {
   readonly #io: Pick<CliIo, "stderr">;
   readonly #verb: string;
   readonly #beganMs = performance.now();
   #drawnMs = Number.NEGATIVE_INFINITY;
-  #isDrawn = false;
 
   readonly isShown: boolean;
 
@@ -25,17 +33,15 @@ export class ProgressBar {
     const nowMs = performance.now();
     if (!this.isShown || nowMs - this.#drawnMs < drawEveryMs) return;
     this.#drawnMs = nowMs;
-    this.#isDrawn = true;
     const { stderr } = this.#io;
+    drawnOn = stderr;
     const text = barText(this.#verb, keys, part, (nowMs - this.#beganMs) / 1_000);
     // A carriage return does not go back to the start of a wrapped line.
     stderr.write(`\r${stderr.columns ? text.slice(0, stderr.columns - 1) : text}\x1b[K`);
   }
 
-  /** Clears the line for other output. */
   clear(): void {
-    if (this.#isDrawn) this.#io.stderr.write("\r\x1b[K");
-    this.#isDrawn = false;
+    clearProgressBar();
   }
 }
 
