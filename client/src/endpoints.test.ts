@@ -81,6 +81,12 @@ test("URLs are compared by their origin", () => {
   expect(normalUrl("")).toBe("");
 });
 
+test("a stray character before the scheme does not turn the scheme into a host", () => {
+  expect(normalUrl('"http://host:4001"')).toBe("");
+  expect(normalUrl("ENDPOINT=http://host:4001")).toBe("");
+  expect(normalUrl(" http://host:4001")).toBe("http://host:4001");
+});
+
 test("with https endpoints only, members that advertise http URLs are called over TLS", () => {
   const urlsOf = (given: string[]): string[] => {
     const endpoints = new Endpoints(given, connectWith());
