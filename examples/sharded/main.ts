@@ -35,7 +35,14 @@ const map = await ShardMap.open(new Client({ endpoints: options.map.split(",") }
 clearTimeout(hint);
 const stores = new Stores();
 const mover = new Mover(map, stores);
-const handle = routes(new ShardedKeys(map, stores), () => ({ ...map.describe(), problem: mover.problem }));
+const noStores =
+  options.label === undefined
+    ? "there is no list of stores: put their addresses into the key sharded/map/stores"
+    : `no ReplicatedStore with the label ${options.label} was found: see the log of the gateway`;
+const handle = routes(new ShardedKeys(map, stores), () => ({
+  ...map.describe(),
+  problem: map.stores.length === 0 ? noStores : mover.problem,
+}));
 
 const server = createServer(handle);
 server.maxConnections = 1_000;

@@ -78,8 +78,9 @@ describe("examples/sharded", () => {
   const store = useCluster(1);
 
   it("answers like a replica", async () => {
-    await setStores(store(), store());
     const gateway = await ShardedGateway.start(store(), onTestFinished);
+    expect(await gateway.status()).toMatchObject({ problem: expect.stringContaining("sharded/map/stores") });
+    await setStores(store(), store());
     await gateway.settled([urlOf(store())]);
     const text = { "content-type": "text/plain" };
     const requests: readonly (readonly [path: string, request?: RequestInit])[] = [
