@@ -310,7 +310,10 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
   /** First return the present keys as puts. Not allowed with startRevision. */
   readonly current?: boolean;
-  /** The first revision to return. By default, the watch starts with new changes. */
+  /**
+   * The first revision to return. By default, the watch starts with the changes that are new to its replica. If that
+   * replica lags, they include writes that were acknowledged before.
+   */
   readonly startRevision?: bigint;
   /** Return the key-value before each change, if it is not compacted. */
   readonly previous?: boolean;
