@@ -146,7 +146,7 @@ test("a follower that writes one change is one revision behind, also after revis
   expect(follower.behind).toBe(0n);
 });
 
-test("a follower on a full link counts the revisions that its watch has not reported yet", async () => {
+test("a follower on a saturated connection counts the revisions that its watch has not reported yet", async () => {
   const watch: Watch = async function* (requests) {
     yield* [createdAt(2n), putAt(3n)];
     for await (const _ of requests);

@@ -14,7 +14,7 @@ import type { Change } from "./mirror.ts";
 const progressEveryMs = 250;
 /** A watch that has not advanced for this long may get no answers to its progress requests. */
 const stalledMs = 2_000;
-/** Interval in which a follower checks whether its watch is busy. */
+/** Interval in which a follower checks whether its watch may lag. */
 const backlogEveryMs = 5_000;
 /** Reconnects are tried for this long after a failure. A quiet etcd may send nothing for hours before it. */
 const patienceMs = 60_000;
@@ -34,7 +34,7 @@ export class Follower {
   #written: bigint;
   /** The newest revision in a message of the watch. */
   #seen: bigint;
-  /** The revision of etcd by a read, while the watch is busy. Otherwise 0n. */
+  /** The revision of etcd by a read, while the connection is saturated or writes to rstore wait. Otherwise 0n. */
   #polled = 0n;
   /**
    * Revision of the last message if it answered a progress request: all changes up to it were sent. Before 3.4.25 and
@@ -86,7 +86,7 @@ export class Follower {
     const ending = new AbortController();
     // A failure ends the watch first, which may still add changes to the window.
     this.#skipQuietRevisions(until, ending.signal).catch((error: unknown) => ending.abort(error));
-    void this.#pollWhileBusy(ending.signal);
+    void this.#pollWhileWatchMayLag(ending.signal);
     try {
       const hasFailed = (): boolean => ending.signal.aborted || this.#window.failedLine !== undefined;
       await this.#follow(until, () => hasFailed() || isOver());
@@ -114,8 +114,8 @@ export class Follower {
     }
   }
 
-  /** The revisions in the messages of a watch are old if the link is full, or if writes to rstore hold up the watch. */
-  async #pollWhileBusy(signal: AbortSignal): Promise<void> {
+  /** A watch reports old revisions while its connection is saturated, and while it waits for writes to rstore. */
+  async #pollWhileWatchMayLag(signal: AbortSignal): Promise<void> {
     const isBusy = this.#range.client.trafficMeter();
     for (;;) {
       await pause(backlogEveryMs, undefined, { signal }).catch(() => {});
