@@ -182,8 +182,14 @@ test("the error for a port that speaks only HTTP/1 names the port for clients", 
   await expect(readerOf(await listen(server))()).rejects.toThrow("port for its clients");
 });
 
-test("the error for an etcd without TLS names http://", async () => {
-  const url = await listen(createTcpServer((socket) => socket.once("data", () => socket.end())));
+test("the error for an etcd without TLS names http://, also if the deadline passes during a retry", async () => {
+  vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const closeLate = (socket: Socket): void => {
+    vi.advanceTimersByTime(2_000);
+    socket.end();
+  };
+  const url = await listen(createTcpServer((socket) => socket.once("data", () => closeLate(socket))));
   await expect(readerOf(url.replace("http", "https"))()).rejects.toThrow("with http://");
 });
 

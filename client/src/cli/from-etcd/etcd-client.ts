@@ -13,7 +13,7 @@ export interface EtcdOptions extends EtcdTlsFiles {
   readonly endpoints: string;
   /** `name:password`. */
   readonly user: string | undefined;
-  /** Deadline of the first call at each endpoint. */
+  /** Deadline for the retries of the first call, and the least timeout of an attempt. */
   readonly timeoutMs: number;
 }
 
@@ -118,8 +118,8 @@ export class EtcdClient {
       const member = this.#member;
       try {
         await this.#maybeAuthenticate();
-        const isUntried = attempt <= this.#members.length;
-        const leftMs = Math.max(isUntried ? this.#timeoutMs : retryMs, endMs - performance.now());
+        // The timeout of a shorter last attempt would hide why the others have failed.
+        const leftMs = Math.max(this.#timeoutMs, endMs - performance.now());
         const answer = await attemptAt(member, Math.min(leftMs, attemptMaxMs), read, () => {
           // A long transfer leaves time for retries. Only the first one does, so that they end.
           if (attempt === 1) endMs = performance.now() + patienceMs;
