@@ -182,6 +182,19 @@ test("the error for a port that speaks only HTTP/1 names the port for clients", 
   await expect(readerOf(await listen(server))()).rejects.toThrow("port for its clients");
 });
 
+test("the error for a port that serves only etcd's HTTP API names gRPC", async () => {
+  const server = createServer((_, response) => response.writeHead(404).end());
+  await expect(readerOf(await listen(server))()).rejects.toThrow("serves gRPC");
+  // Without TLS, such a port closes a connection of HTTP/2.
+  const closed = new ConnectError("http/2 stream closed with error code CANCEL (0x8)", Code.Canceled);
+  await expect(clientOf(await closedUrl()).recover(closed, 0)).rejects.toThrow("serves gRPC");
+});
+
+test.each(["unix:///run/etcd.sock", "unixs://etcd:2379", "unix:etcd.sock"])(
+  "the error for %s asks for a TCP address",
+  (address) => expect(() => clientOf(address)).toThrow("give a TCP address"),
+);
+
 test("the error for an etcd without TLS names http://, also if the deadline passes during a retry", async () => {
   vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());

@@ -273,9 +273,12 @@ const advice: Advice = [
 
 /** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
 const addressAdvice: Advice = [
-  [/stream closed|connection was closed/, ": if it expects TLS, give its address with https://"],
+  [
+    /stream closed|connection was closed/,
+    ": if it expects TLS, give its address with https://. Otherwise check that the port serves gRPC",
+  ],
   [/before secure TLS connection/, ": if it does not use TLS, give its address with http://"],
-  [/^Protocol error$/, ": give the port for its clients, usually 2379"],
+  [/^(Protocol error|HTTP 404)$/, ": give the port for its clients that serves gRPC, usually 2379"],
 ];
 
 /** A JWT becomes invalid at each change of users or roles, and access control can be enabled at any time. */
@@ -299,6 +302,10 @@ function urlsFrom(endpoints: string, scheme: string): string[] {
   const urls = texts
     .filter((text) => text !== "")
     .map((text) => {
+      if (/^unixs?:(?!\d+$)/.test(text)) {
+        const message = `--from-etcd: "${text}" is a Unix socket: give a TCP address of the etcd, such as 127.0.0.1:2379`;
+        throw new CliError(exitCodes.usage, message);
+      }
       const url = (text.includes("://") ? text : `${scheme}://${text}`).replace(/\/$/, "");
       const whole = /:\d+$/.test(url) ? url : `${url}:${etcdPort}`;
       if (!/^https?:/i.test(whole) || !URL.canParse(whole)) {
