@@ -4,7 +4,7 @@ import { resolvedImage } from "./resolved-image.ts";
 const old = { repository: "registry.example/rstore-replica", defaultVersion: "1.0.0" };
 const next = { repository: "elsewhere.example/replica", defaultVersion: "1.1.0" };
 const clusterId = "c71f591cbc72cbe9";
-const idle = { isRunning: false };
+const idle = { isInUse: false };
 
 it("another operator keeps the image, so that no pod is restarted (E15)", () => {
   for (const spec of [{}, { version: "0.9.0" }, { image: "mine:1" }]) {
@@ -35,11 +35,11 @@ it("an image with the name of a version is not taken for one", () => {
 
 it("a store keeps its image while a pod restores its backup", () => {
   const image = resolvedImage({}, {}, old, idle);
-  expect(resolvedImage({}, { image }, next, { image: image.resolved, isRunning: true })).toBe(image);
+  expect(resolvedImage({}, { image }, next, { image: image.resolved, isInUse: true })).toBe(image);
 });
 
 it("a store that has lost its status keeps the image of its pods, unless the spec names another one", () => {
-  const present = { image: "registry.example/rstore-replica:0.1.0", isRunning: true };
+  const present = { image: "registry.example/rstore-replica:0.1.0", isInUse: true };
   expect(resolvedImage({}, {}, next, present)).toEqual({ requested: "", resolved: present.image });
   expect(resolvedImage({ version: "1.0.0" }, {}, next, present).resolved).toBe(
     "elsewhere.example/replica:1.0.0",
@@ -48,7 +48,7 @@ it("a store that has lost its status keeps the image of its pods, unless the spe
 
 it("a store takes the default version when its version is removed from the spec", () => {
   const image = resolvedImage({ version: "0.9.0" }, {}, old, idle);
-  const present = { image: image.resolved, isRunning: true };
+  const present = { image: image.resolved, isInUse: true };
   expect(resolvedImage({}, { image, clusterId }, old, present).resolved).toBe(
     "registry.example/rstore-replica:1.0.0",
   );

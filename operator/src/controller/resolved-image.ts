@@ -21,7 +21,7 @@ export function resolvedImage(
   present: PresentImage,
 ): ResolvedImage {
   const requested = spec.image ?? (spec.version === undefined ? "" : `version ${spec.version}`);
-  const isInUse = clusterId !== undefined || present.isRunning;
+  const isInUse = clusterId !== undefined || present.isInUse;
   if (isInUse && latched?.requested === requested) return latched;
   // The status was lost. The default version would be an upgrade that nobody has requested.
   const kept = isInUse && latched === undefined && requested === "" ? present.image : undefined;

@@ -20,7 +20,8 @@ export async function findStrayPods(
 }
 
 async function findStrayPod(client: KubeClient, store: Store, name: string): Promise<Obstacle | undefined> {
-  // The operator may list pods, but not get them.
+  // The operator may list pods, but not get them. A field selector matches only one name, and a list without it would
+  // load every pod of the namespace.
   const { items } = await client.list<V1Pod>(
     { apiVersion: "v1", kind: "Pod" },
     { namespace: store.namespace, fieldSelector: `metadata.name=${name}` },

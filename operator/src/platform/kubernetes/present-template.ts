@@ -8,7 +8,7 @@ export interface PresentImage {
   /** The image in the template of the pods, if there is a template. */
   readonly image?: string | undefined;
   /** Whether a pod runs a replica or a restore, or has finished its restore. */
-  readonly isRunning: boolean;
+  readonly isInUse: boolean;
 }
 
 /** While the StatefulSet is recreated, its pods have its template. */
@@ -19,12 +19,12 @@ export function presentTemplate({ statefulSet, pods }: StoreObjects): V1PodTempl
 export function presentImage(objects: StoreObjects): PresentImage {
   return {
     image: containerOf(presentTemplate(objects) ?? {})?.image,
-    isRunning: [...objects.pods.values()].some(isRunning),
+    isInUse: [...objects.pods.values()].some(usesImage),
   };
 }
 
 /** No container runs for a moment between the end of the restore and the start of the replica. */
-function isRunning(pod: V1Pod): boolean {
+function usesImage(pod: V1Pod): boolean {
   const restore = pod.status?.initContainerStatuses?.find(({ name }) => name === restoreContainerName);
   return restore?.state?.terminated?.exitCode === 0 || replicaStatus(pod)?.state?.running !== undefined;
 }
