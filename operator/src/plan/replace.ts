@@ -118,9 +118,9 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   const warning = `${problem}, and its data is lost when its pod ends`;
   const voters = view.voters.map(({ id }) => id);
   if (!canSpare(view, voter.id)) {
-    const isTooSmall = voters.length <= 2 && view.input.spec.replicas <= 2;
-    const advice = isTooSmall ? "raise spec.replicas to 3" : "too few other members are alive and caught up";
-    return { findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${advice}`)] };
+    return {
+      findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${explainNoSpare(view)}`)],
+    };
   }
   if (view.input.spec.replacementMode === "Manual") return { findings: [manual(warning)] };
   const reason = `${problem}: restart on a new volume`;
@@ -142,6 +142,17 @@ function canSpare(view: View, id: MemberId): boolean {
   const voters = view.voters.map((voter) => voter.id);
   const isReady = (one: MemberId): boolean => view.slot(view.slotOf(one) ?? -1)?.replica?.ready === true;
   return canLose(voters, isReady(id) ? new Set([...view.live].filter(isReady)) : view.live, id);
+}
+
+/** With `spec.replicas` below three, nothing adds the voter that is missing for a majority. */
+function explainNoSpare(view: View): string {
+  const { replicas } = view.input.spec;
+  const tooFew = "too few other members are alive and caught up";
+  const raise = "raise spec.replicas to 3";
+  if (replicas > 2) return tooFew;
+  if (view.voters.length <= 2) return raise;
+  const isLeaverDown = view.voters.some(({ id }) => !view.live.has(id) && (view.slotOf(id) ?? 0) >= replicas);
+  return isLeaverDown ? `${tooFew}. If they don't come back, ${raise}` : tooFew;
 }
 
 /**

@@ -371,3 +371,14 @@ conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
   Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up; the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
+---
+title: "the volume of the member that would stay was deleted, and a leaving member is lost: the status says how to end the wait"
+given:
+  spec: { replicas: 1 }
+  configuration: { voters: a b c, dead: c }
+  slots: [ { says: member a, claim: deleting }, { says: member b }, { says: blank x } ]
+steps:
+  - "setBudget 3 of 0 1 # no voter may be evicted for now"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up. If they don't come back, raise spec.replicas to 3; the scale-in to 1 replica waits until these members have new volumes: a (slot 0)"
