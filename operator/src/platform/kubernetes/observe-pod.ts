@@ -15,10 +15,13 @@ const waitingReasons: Readonly<Record<string, WaitingReason>> = {
   RunContainerError: "ConfigurationError",
 };
 
-/** @param claim the claim of its volume */
-export function replicaFromPod(pod: V1Pod, claim?: V1PersistentVolumeClaim): Replica {
+/**
+ * @param claim the claim of its volume
+ * @param wantedClass the storage class in the spec
+ */
+export function replicaFromPod(pod: V1Pod, claim?: V1PersistentVolumeClaim, wantedClass?: string): Replica {
   const waiting = waitingReason(pod);
-  const detail = waiting === undefined ? undefined : waitingDetail(pod, waiting, claim);
+  const detail = waiting === undefined ? undefined : waitingDetail(pod, waiting, claim, wantedClass);
   const madeAt = pod.metadata?.creationTimestamp;
   return {
     uid: pod.metadata?.uid ?? "",

@@ -31,6 +31,7 @@ afterEach(async () => {
 
 interface Situation {
   readonly client?: FakeKubeClient;
+  readonly storageClassName?: string;
   readonly pod?: V1Pod;
   readonly claim?: V1PersistentVolumeClaim;
   readonly outages?: Outages;
@@ -44,10 +45,12 @@ interface Situation {
 const who = memberIn(storeFrom(resource), 0);
 
 /** Observes a store with one slot. */
-async function inputOf({ client = new FakeKubeClient(), pod, claim, ...more }: Situation) {
+async function inputOf({ client = new FakeKubeClient(), pod, claim, storageClassName, ...more }: Situation) {
   const parts: InputParts = {
     client,
-    store: storeFrom(resource),
+    store: storeFrom(
+      storageClassName === undefined ? resource : { ...resource, spec: { storage: { storageClassName } } },
+    ),
     objects: {
       resource,
       statefulSet: undefined,
@@ -94,6 +97,24 @@ function podOn(nodeName: string | undefined, ready = false): V1Pod {
     status: { podIP: "10.0.0.1", conditions: [{ type: "Ready", status: ready ? "True" : "False" }] },
   };
 }
+
+it.each<[what: string, spec: object, isAdvised: boolean]>([
+  ["has no storage class", {}, true],
+  ["has another storage class", { storageClassName: "fsat" }, true],
+  ["has the storage class of the spec", { storageClassName: "fast" }, false],
+  ["names a volume, which may have data", { storageClassName: "slow", volumeName: "pv" }, false],
+])("whether to delete a pending claim that %s", async (_, spec, isAdvised) => {
+  const message = "pod has unbound immediate PersistentVolumeClaims";
+  const pod = {
+    ...podOn(undefined),
+    status: { conditions: [{ type: "PodScheduled", status: "False", message }] },
+  };
+  const pending = { ...claim, spec, status: { phase: "Pending" } };
+  const { replica } = await slotOf({ pod, claim: pending, storageClassName: "fast" });
+  expect(replica?.detail?.includes("delete this empty claim to get one of storage class fast")).toBe(
+    isAdvised,
+  );
+});
 
 const anywhere = undefined;
 const tiedTo = (key: string, ...values: string[]): V1NodeSelectorTerm[] => [

@@ -216,7 +216,10 @@ function slotFrom(parts: SlotParts, index: number, replica: ObservedReplica | un
 function replicaIn({ store, objects, nowMs }: InputParts, index: number, pod: V1Pod): Replica {
   const claim = objects.claims.get(index);
   const restores = restoresData(store, objects.resource.status, pod);
-  const seen = { ...replicaFromPod(pod, claim), ...(restores !== undefined && { restores }) };
+  const seen = {
+    ...replicaFromPod(pod, claim, store.spec.storage.storageClassName),
+    ...(restores !== undefined && { restores }),
+  };
   const replica = isRestartDue(objects, pod) ? { ...seen, isRestartDue: true } : seen;
   // An empty hash restarts the pod as part of a rolling change.
   return needsMount(pod, claim, nowMs) ? { ...replica, templateHash: "" } : replica;

@@ -21,12 +21,13 @@ export function waitingDetail(
   pod: V1Pod,
   waiting: WaitingReason,
   claim?: V1PersistentVolumeClaim,
+  wantedClass?: string,
 ): string | undefined {
   const init = blockingInitStatus(pod);
   if (init !== undefined) return initWords(init, waiting);
   switch (waiting) {
     case "Unschedulable":
-      return schedulerWords(pod, claim);
+      return schedulerWords(pod, claim, wantedClass);
     case "ImagePull":
       return imageWords(pod);
     case "CrashLoop":
@@ -64,14 +65,24 @@ export function isOutOfMemory(state: V1ContainerState | undefined): boolean {
  * "0/3 nodes are available: 3 Insufficient memory.", without the part about preemption. Adds the claim that has no
  * volume, which the scheduler does not name.
  */
-function schedulerWords({ status }: V1Pod, claim: V1PersistentVolumeClaim | undefined): string | undefined {
+function schedulerWords(
+  { status }: V1Pod,
+  claim: V1PersistentVolumeClaim | undefined,
+  wantedClass: string | undefined,
+): string | undefined {
   const message = status?.conditions?.find(({ type }) => type === "PodScheduled")?.message;
   const words = cut(message?.replace(/\s*(?:preemption: .*|no new claims to deallocate.*)$/s, ""));
   if (claim === undefined || claim.status?.phase === "Bound" || !/volume/i.test(words ?? "")) return words;
-  const { storageClassName: name } = claim.spec ?? {};
-  const storageClass =
-    name === undefined || name === "" ? "without a storage class" : `of storage class ${name}`;
-  return `${words} (no volume for claim ${claim.metadata?.name}, ${storageClass})`;
+  const { storageClassName = "", volumeName = "" } = claim.spec ?? {};
+  const problem = `no volume for claim ${claim.metadata?.name}, ${classWords(storageClassName)}`;
+  // Claims outlive their store, and keep their class when the store is created again with another one.
+  const isLeftOver = volumeName === "" && wantedClass !== undefined && wantedClass !== storageClassName;
+  const advice = isLeftOver ? `: delete this empty claim to get one ${classWords(wantedClass)}` : "";
+  return `${words} (${problem}${advice})`;
+}
+
+function classWords(name: string): string {
+  return name === "" ? "without a storage class" : `of storage class ${name}`;
 }
 
 /** The kubelet alternates between the error and a message about its retry. */
