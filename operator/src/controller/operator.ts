@@ -9,6 +9,7 @@ import type { Logger } from "../log.ts";
 import type { OperatorReading } from "../metrics/operator-definitions.ts";
 import { OperatorMetrics } from "../metrics/operator-metrics.ts";
 import { StoreReadings } from "../metrics/store-readings.ts";
+import { fieldManager } from "../platform/kubernetes/names.ts";
 import type { Settings } from "../settings.ts";
 import { version } from "../version.ts";
 import { hasFinalizer } from "./finalizer.ts";
@@ -29,7 +30,7 @@ const resyncMs = 5 * 60_000;
 /** A quiet watch is renewed every half minute. Without an answer for this long, the operator counts as broken. */
 const silentMaxMs = 5 * 60_000;
 
-const clientOptions = { fieldManager: "rstore-operator", plurals: { [kind]: plural } };
+const clientOptions = { fieldManager, plurals: { [kind]: plural } };
 
 export interface OperatorParts {
   readonly config: KubeConfig;

@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "@rstore/operator/internal/kube/objects";
+import type { KubernetesObject, V1StatefulSet } from "@rstore/operator/internal/kube/objects";
 import { expect } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
 import { scrape } from "../../metrics/exposition.ts";
@@ -79,6 +79,7 @@ export function putsDriftRight(world: World): Promise<void> {
         { timeoutMs: settleMs, intervalMs: 100 },
       );
     }
+    await expectUndoUndone(world, namespace);
     await site.expectWhole(3);
     await site.apply({ replicas: 3, networkPolicy: { enabled: false } });
     await eventually(
@@ -87,6 +88,28 @@ export function putsDriftRight(world: World): Promise<void> {
       { timeoutMs: settleMs, intervalMs: 100 },
     );
   });
+}
+
+/** `kubectl rollout undo` puts an earlier template in place, which may have fields that the spec no longer asks for. */
+async function expectUndoUndone({ admin }: World, namespace: string): Promise<void> {
+  const place = { namespace, name: "demo" };
+  const read = async () => (await admin.read<V1StatefulSet>("statefulsets", place))?.spec?.template;
+  const before = await read();
+  const metadata = {
+    labels: { "rstore.dev/template-hash": "earlier" },
+    annotations: { "rstore.dev/template-meaning": "earlier" },
+  };
+  await admin.patch("statefulsets", place, {
+    spec: { template: { metadata, spec: { nodeSelector: { disk: "ssd" } } } },
+  });
+  await eventually(
+    "the template to be as before the undo",
+    async () => {
+      expect(await read()).toEqual(before);
+      return true;
+    },
+    { timeoutMs: settleMs, intervalMs: 100 },
+  );
 }
 
 /** An idle store costs no calls to the API server but a rare write of status. */

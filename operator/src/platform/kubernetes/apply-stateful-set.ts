@@ -5,6 +5,7 @@ import { buildStatefulSet } from "./build-objects.ts";
 import { names, templateHashLabel } from "./names.ts";
 import { sizeAnnotation } from "./new-volume-size.ts";
 import { slotsInUse } from "./pod-owners.ts";
+import { dropCopyManagers, hasCopiedTemplate } from "./template-managers.ts";
 
 interface StatefulSetChange {
   /** The new number of slots that are kept, from the present one; absent: unchanged. */
@@ -15,9 +16,16 @@ interface StatefulSetChange {
 
 export async function applyStatefulSet(context: ActContext, change: StatefulSetChange = {}): Promise<void> {
   const ref = { apiVersion: "apps/v1", kind: "StatefulSet", name: names.statefulSet(context.store) };
-  await context.statefulSet.update(context, ref, (current) =>
-    applyOwn<V1StatefulSet>(context, nextStatefulSet(context, current, change), current),
-  );
+  const { statefulSet } = context;
+  const apply = (change: StatefulSetChange): Promise<void> =>
+    statefulSet.update(context, ref, (current) =>
+      applyOwn<V1StatefulSet>(context, nextStatefulSet(context, current, change), current),
+    );
+  if (hasCopiedTemplate(statefulSet.current)) {
+    await apply({});
+    await statefulSet.update(context, ref, (current) => dropCopyManagers(context, current));
+  }
+  await apply(change);
 }
 
 /** The StatefulSet that replaces pods when they have ended; undefined: there is none. */

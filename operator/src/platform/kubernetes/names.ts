@@ -11,6 +11,9 @@ export const voterLabel = "rstore.dev/voter";
 /** Hash of the template that a pod was made from. */
 export const templateHashLabel = "rstore.dev/template-hash";
 
+/** The operator's name in `metadata.managedFields`. */
+export const fieldManager = "rstore-operator";
+
 export const volumeName = "data";
 
 type Named = Pick<Store, "name">;
