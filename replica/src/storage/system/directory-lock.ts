@@ -31,9 +31,11 @@ function refusal(directory: string, cause: Error & { errcode?: number }): FatalE
       { cause },
     );
   }
+  // In a container, the reader doesn't know as which user the replica runs.
+  const advice = `It must be writable, and it and its files must belong to user ${process.getuid?.()} (chown -R)`;
   return new FatalError(
     "directoryUnusable",
-    `the data directory ${directory} cannot be locked: ${cause.message}. Is it writable?`,
+    `the data directory ${directory} cannot be locked: ${cause.message}. ${advice}`,
     { cause },
   );
 }
