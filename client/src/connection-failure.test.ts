@@ -8,6 +8,7 @@ test.each([
     "ssl3_read_bytes:ssl/tls alert certificate expired:rec_layer_s3.c:918",
     "client certificate, which has expired",
   ],
+  ["ssl3_read_bytes:tlsv1 alert no application protocol:rec_layer_s3.c:918", "does not use HTTP/2"],
   ["x509 certificate routines::key values mismatch", "does not belong to the certificate"],
   ["ssl3_get_record:wrong version number", "use an http URL"],
 ])("explains the error of OpenSSL %s", (message, expected) => {

@@ -6,6 +6,7 @@ const untrusted: ReadonlySet<string | undefined> = new Set([
 ]);
 /** OpenSSL takes the first bytes of a plain answer for a record of TLS. */
 const notTls = /wrong version number|packet length too long|http request/i;
+const notHttp2 = "the server does not use HTTP/2";
 /** The alerts of a server that wants to know its clients. */
 const refusesClient = /alert (certificate required|bad certificate|unknown ca|certificate unknown)/i;
 
@@ -32,7 +33,8 @@ export function connectionFailure(error: Error): string {
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
     return `its certificate is for other hosts: ${cert?.subjectaltname || "none"}`;
   }
-  if (message === "the server does not use HTTP/2") return `${message}; is it an rstore client port?`;
+  if (message === notHttp2 || /alert no application protocol/.test(message))
+    return `${notHttp2}; is it an rstore client port?`;
   if (/alert certificate expired/.test(message))
     return "it refuses the client certificate, which has expired";
   if (refusesClient.test(message))
