@@ -92,6 +92,15 @@ it("npm installs the project's Node.js also with NODE_ENV=production", () => {
   expect(String(stdout)).toMatch(/ node@\d+/);
 });
 
+it("the lock file has the native packages of every platform", () => {
+  const { packages } = JSON.parse(readRepositoryFile("package-lock.json")) as {
+    packages: Record<string, { readonly optionalDependencies?: Readonly<Record<string, string>> }>;
+  };
+  const locked = new Set(Object.keys(packages).map((path) => path.split("node_modules/").at(-1)));
+  const optional = Object.values(packages).flatMap((one) => Object.keys(one.optionalDependencies ?? {}));
+  expect(optional.filter((name) => !locked.has(name))).toEqual([]);
+});
+
 it("a program says how to get the project's Node.js if npm ran no install scripts", () => {
   const folder = scratchDirectory("no-scripts");
   onTestFinished(() => removeScratch(folder));
