@@ -202,7 +202,7 @@ test.each([
   const { child, ended } = launch(old, ...nowhere, "--timeout", "300ms", "get", "key");
   const seen = new Set<number>();
   let over = false;
-  ended.then(() => {
+  void ended.then(() => {
     over = true;
   });
   while (!over) {

@@ -43,7 +43,7 @@ async function ended() {
   caller.frames.headers(frameFlags.endStream, 1, request);
   caller.flush();
   await settle();
-  connection.leave();
+  void connection.leave();
   await settle();
   caller.frames.frame(frameTypes.ping, frameFlags.ack, 0, caller.pings[0]!.payload);
   caller.flush();

@@ -78,7 +78,7 @@ export class ServerConnection {
   sweep(nowMs: number, timeouts: SweepTimeouts): void {
     this.#guard.renew();
     this.#life.sweep(nowMs, timeouts);
-    if (nowMs - this.#life.streamMs > timeouts.sessionIdleTimeoutMs) this.leave();
+    if (nowMs - this.#life.streamMs > timeouts.sessionIdleTimeoutMs) void this.leave();
   }
 
   #receive(chunk: Buffer): void {

@@ -120,8 +120,7 @@ test("a write of a session is sent again if the leader did not answer", async ()
   const written = write(repeatable);
   turn();
   await asked[0]!.fail();
-  clock.advance(limits.leaderRetryMs);
-  await clock.settle();
+  await clock.advance(limits.leaderRetryMs);
   turn();
   expect(asked).toHaveLength(2);
   await asked[1]!.answer();

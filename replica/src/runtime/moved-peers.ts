@@ -68,7 +68,7 @@ export class MovedPeers {
     const { clock, limits } = this.#parts;
     clock.after(limits.movedPeerMs, () => {
       this.#isScheduled = false;
-      this.#update().finally(() => {
+      void this.#update().finally(() => {
         if (this.#moved.size > 0) this.#schedule();
       });
     });

@@ -146,7 +146,7 @@ export class StateMachine {
     if (this.#dirtySinceMs === undefined) return;
     const due =
       nowMs - this.#dirtySinceMs >= flushIntervalMs || this.store.overlay.activeBytes >= flushBytes();
-    if (due) this.#startFlush();
+    if (due) void this.#startFlush();
   }
 
   /** Writes everything to disk. No more is written until `reload`. */

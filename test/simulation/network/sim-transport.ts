@@ -120,7 +120,7 @@ export class SimTransport implements PeerTransport {
 
   /** A message of an old connection. It must pass the same checks as a message of a new one. */
   replay({ hello, message, delivered }: Replay): void {
-    judge(this.#inbound, hello).then((refusal) => {
+    void judge(this.#inbound, hello).then((refusal) => {
       if (refusal !== undefined || this.life.isOver) return;
       delivered();
       this.#inbound.handler.receive([message], hello);

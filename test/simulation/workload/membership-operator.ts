@@ -45,7 +45,7 @@ export class MembershipOperator {
     this.isBusy = true;
     const { world } = this.#cluster;
     const done = what === "transfer" ? this.#transfer() : this.#change();
-    done
+    void done
       .then(
         () => world.say("operator", () => `${what}: done`),
         (error: unknown) => world.say("operator", () => `${what}: ${(error as Error).message}`),
