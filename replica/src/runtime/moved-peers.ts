@@ -45,7 +45,10 @@ export class MovedPeers {
   reached(peer: MemberId, peerUrl: string): void {
     this.#moved.delete(peer);
     const heard = this.#heard.get(peer);
-    if (heard?.peerUrl === peerUrl) this.#compare(peer, heard);
+    if (heard === undefined) return;
+    // A peer that has kept its URL may be reached at its IP address, and still have a new scheme for clients.
+    const isKept = this.#parts.member()?.record(peer)?.peerUrl === heard.peerUrl;
+    if (isKept || heard.peerUrl === peerUrl) this.#compare(peer, heard);
   }
 
   #compare(peer: MemberId, heard: Addresses): void {
