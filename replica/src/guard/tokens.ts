@@ -100,6 +100,9 @@ export class Tokens {
       if (thrown instanceof errors.JWTClaimValidationFailed && thrown.claim === "aud") {
         throw tokenRefused(`it must be for the audience ${shown(issuer.audience)}`);
       }
+      if (thrown instanceof errors.JWTClaimValidationFailed && thrown.claim === "nbf") {
+        throw tokenRefused("it is not valid yet: compare the clocks of its issuer and the replica");
+      }
       if (thrown instanceof errors.JOSEError) throw tokenRefused("it is not valid");
       throw thrown;
     }

@@ -16,6 +16,7 @@ import { table } from "../output.ts";
 import { readPassword } from "../read-password.ts";
 import { checkName } from "../script-values.ts";
 import { keysText, permissionFrom, type RangeFlags, rightText } from "./key-permission.ts";
+import { keySetFrom } from "./key-set.ts";
 
 type Change = NonNullable<MessageInitShape<typeof ChangeAccessRequestSchema>["change"]>;
 
@@ -169,7 +170,7 @@ export async function setIssuer(
 ): Promise<void> {
   checkName("the issuer", issuer);
   checkName("--audience", audience);
-  const keys = Buffer.from(file === "-" ? await readInput(context.io) : readKeys(context, file)).toString();
+  const keys = keySetFrom(file === "-" ? await readInput(context.io) : readKeys(context, file));
   await change(
     context,
     { case: "setIssuer", value: { issuer, audience, keys } },
