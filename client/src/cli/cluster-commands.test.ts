@@ -63,6 +63,12 @@ describe.each(["status", "hash"])("%s does not blame the members", (command) => 
   });
 });
 
+test("health does not blame the members for an unusable token file", async () => {
+  const { url } = await replicaOf(0xc1n);
+  const run = await runCli(["--endpoints", url, "--token-file", "/dev/null", "health"]);
+  expect(run).toMatchObject({ code: 4, stdout: "", stderr: "rstore: --token-file: /dev/null is empty\n" });
+});
+
 test("version names an unusable token file", async () => {
   const { url } = await replicaOf(0xc1n);
   const run = await runCli(["--endpoints", url, "--token-file", "/dev/null", "version"]);

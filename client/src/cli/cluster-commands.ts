@@ -278,6 +278,7 @@ function addHealth(program: Command, io: CliIo): void {
       const all = await Promise.all(
         endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
       );
+      throwIfCallerRefused(all);
       const healthy = ({ error, status }: Health) => error === undefined && status?.problems.length === 0;
       await context.print(
         all.map((one) => ({
