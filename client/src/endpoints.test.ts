@@ -84,7 +84,10 @@ test("URLs are compared by their origin", () => {
 test("a stray character before the scheme does not turn the scheme into a host", () => {
   expect(normalUrl('"http://host:4001"')).toBe("");
   expect(normalUrl("ENDPOINT=http://host:4001")).toBe("");
-  expect(normalUrl(" http://host:4001")).toBe("http://host:4001");
+});
+
+test.each([" http://host:4001 ", " host:4001 "])("spaces around the endpoint %j are ignored", (text) => {
+  expect(normalUrl(text)).toBe("http://host:4001");
 });
 
 test("with https endpoints only, members that advertise http URLs are called over TLS", () => {
