@@ -190,7 +190,22 @@ test("the error for a port that serves only etcd's HTTP API names gRPC", async (
   await expect(clientOf(await closedUrl()).recover(closed, 0)).rejects.toThrow("serves gRPC");
 });
 
-test.each(["unix:///run/etcd.sock", "unixs://etcd:2379", "unix:etcd.sock"])(
+test("the error for a connection that closes after the TLS handshake names the client certificate", async () => {
+  const closed = new ConnectError("http/2 stream closed with error code CANCEL (0x8)", Code.Canceled);
+  const client = clientOf((await closedUrl()).replace("http", "https"));
+  await expect(client.recover(closed, 0)).rejects.toThrow(/\(0x8\): it may refuse the client certificate/);
+});
+
+test("the error for an etcd with TLS 1.2 that requires a certificate names --etcd-cert", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const { cert, key, certFile } = await authority.issue("etcd");
+  const tls = { cert, key, maxVersion: "TLSv1.2", requestCert: true, rejectUnauthorized: true } as const;
+  const read = readerOf(await new Member().start(tls), { ...patient, cacert: certFile });
+  await expect(read()).rejects.toThrow(/\d: it refuses the TLS handshake: .*--etcd-cert/);
+});
+
+test.each(["unix:///run/etcd.sock", "unixs://etcd:2379", "unix:etcd.sock", "/run/etcd.sock", "./etcd.sock"])(
   "the error for %s asks for a TCP address",
   (address) => expect(() => clientOf(address)).toThrow("give a TCP address"),
 );

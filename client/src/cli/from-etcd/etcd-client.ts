@@ -170,7 +170,7 @@ export class EtcdClient {
 
   #refused({ url }: Member, error: ConnectError): CliError {
     const reason = problemOf(error);
-    const hints = this.#hasAnswered ? advice : [...advice, ...addressAdvice];
+    const hints = this.#hasAnswered ? advice : [...advice, ...addressAdvice(url)];
     const hint = hints.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
     const code = this.#isPassing(error) ? exitCodes.unavailable : exitCodes.error;
     return new CliError(code, `etcd at ${url}: ${reason}${hint}`);
@@ -255,7 +255,10 @@ async function attemptAt<T>(
 /** Says why a call failed, in the words of etcd or for a failed connection in those of the command line. */
 export function problemOf(thrown: unknown): string {
   const { cause, rawMessage } = ConnectError.from(thrown);
-  return cause instanceof Error ? connectionFailure(cause) : rawMessage;
+  if (!(cause instanceof Error)) return rawMessage;
+  // TLS 1.2 has one alert for a missing client certificate and for no common cipher suite.
+  if (/alert handshake failure/.test(cause.message)) return "it refuses the TLS handshake";
+  return connectionFailure(cause);
 }
 
 /** What to do, by the reason. */
@@ -266,16 +269,22 @@ const advice: Advice = [
   [/permission denied$/, ": import only keys that this user may read, by --prefix"],
   [/trusted authority/, ": name the file of its authority by --etcd-cacert"],
   [
+    /refuses the TLS handshake/,
+    ": if it requires a certificate from its clients, give one by --etcd-cert and --etcd-key. The log of the etcd has the reason",
+  ],
+  [
     /from its clients/,
     ": give one by --etcd-cert and --etcd-key. It must permit client authentication, and its file must include any intermediate certificates",
   ],
 ];
 
 /** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
-const addressAdvice: Advice = [
+const addressAdvice = (url: string): Advice => [
   [
     /stream closed|connection was closed/,
-    ": if it expects TLS, give its address with https://. Otherwise check that the port serves gRPC",
+    url.startsWith("https:")
+      ? ": it may refuse the client certificate, such as a revoked one: see the log of the etcd. Otherwise check that the port serves gRPC"
+      : ": if it expects TLS, give its address with https://. Otherwise check that the port serves gRPC",
   ],
   [/before secure TLS connection/, ": if it does not use TLS, give its address with http://"],
   [/^(Protocol error|HTTP 404)$/, ": give the port for its clients that serves gRPC, usually 2379"],
@@ -302,8 +311,8 @@ function urlsFrom(endpoints: string, scheme: string): string[] {
   const urls = texts
     .filter((text) => text !== "")
     .map((text) => {
-      if (/^unixs?:(?!\d+$)/.test(text)) {
-        const message = `--from-etcd: "${text}" is a Unix socket: give a TCP address of the etcd, such as 127.0.0.1:2379`;
+      if (/^(unixs?:(?!\d+$)|\.{0,2}\/(?!\/))/.test(text)) {
+        const message = `--from-etcd: "${text}" is a Unix socket or a path: give a TCP address of the etcd, such as 127.0.0.1:2379`;
         throw new CliError(exitCodes.usage, message);
       }
       const url = (text.includes("://") ? text : `${scheme}://${text}`).replace(/\/$/, "");
