@@ -10,6 +10,9 @@ import type { Audit } from "./audit.ts";
 import { Passwords } from "./passwords.ts";
 import { CLOCK_TOLERANCE_SECONDS, Tokens, type VerifiedToken } from "./tokens.ts";
 
+/** Well below the time that clients give a connection with its login. */
+const MAJORITY_WAIT_MS = 500;
+
 /** Who calls, and until when. A login has no end here: a new password ends it. */
 export interface IdentifiedCaller extends Caller {
   readonly endsMs?: number;
@@ -55,16 +58,34 @@ export class Identities implements Logins {
   }
 
   async login(name: string, password: string, options: CallOptions): Promise<Login> {
-    // The user may just have been added through another member.
-    await this.#replica.read({ ...options, consistency: "linearizable", minRevision: 0n }, () => undefined);
-    if (!this.#rules.isEnabled) throw accessOff();
     const [request] = options.requests ?? [];
-    const { sinceRevision } = await this.#check(name, password).catch((thrown: unknown) => {
+    const refuse = (thrown: unknown): never => {
       if (thrown instanceof ReplicaError) this.#audit?.login(request, name, thrown.reason);
       throw thrown;
-    });
+    };
+    await this.#awaitUser(name, password, options).catch(refuse);
+    if (!this.#rules.isEnabled) throw accessOff();
+    const { sinceRevision } = await this.#check(name, password).catch(refuse);
     this.#audit?.login(request, name, "ok");
     return this.#tokens.create(name, sinceRevision, this.#rules.tokenKey);
+  }
+
+  /**
+   * Waits for the current rules, because the user may just have been changed through another member. Without a majority, a
+   * password that this member knows is sufficient: status and serializable reads must work then, too.
+   */
+  async #awaitUser(name: string, password: string, options: CallOptions): Promise<void> {
+    const catchUp = (deadlineMs: number): Promise<void> =>
+      this.#replica.read({ ...options, deadlineMs, consistency: "linearizable", minRevision: 0n }, () => {});
+    try {
+      await catchUp(Math.min(options.deadlineMs, performance.now() + MAJORITY_WAIT_MS));
+    } catch (thrown) {
+      if (!(thrown instanceof ReplicaError) || thrown.reason !== "deadline-exceeded") throw thrown;
+      const { rules } = this.#replica;
+      const isKnown =
+        rules?.isEnabled && (await this.#passwords.isRight(password, rules.user(name)?.password));
+      if (!isKnown) await catchUp(options.deadlineMs);
+    }
   }
 
   async #check(name: string, password: string): Promise<User> {
