@@ -21,3 +21,12 @@ test("names missing intermediate certificates as a cause", () => {
   });
   expect(connectionFailure(error)).toContain("without the intermediate certificates");
 });
+
+test("leaves out advice about the options of Node.js", () => {
+  const message =
+    "self-signed certificate; if the root CA is installed locally, try running Node.js with --use-system-ca";
+  const error = Object.assign(new Error(message), { code: "DEPTH_ZERO_SELF_SIGNED_CERT" });
+  expect(connectionFailure(error)).toBe(
+    "its certificate is not from a trusted authority (self-signed certificate)",
+  );
+});

@@ -27,7 +27,9 @@ export function connectionFailure(error: Error): string {
     return "its certificate is not from a trusted authority, or comes without the intermediate certificates";
   if (code === "UNABLE_TO_GET_ISSUER_CERT")
     return "its certificate can't be verified: the authorities given here lack the root certificate";
-  if (untrusted.has(code)) return `its certificate is not from a trusted authority (${message})`;
+  // After a semicolon, Node.js advises one of its own options.
+  if (untrusted.has(code))
+    return `its certificate is not from a trusted authority (${message.split(";")[0]})`;
   if (code === "CERT_HAS_EXPIRED") return "its certificate has expired";
   if (code === "CERT_NOT_YET_VALID") return "its certificate is not valid yet, or the clock here is late";
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
