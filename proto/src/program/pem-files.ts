@@ -1,12 +1,13 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { decodeText } from "./text-file.ts";
 
-const pemCertificates = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-
-const BEGIN_CERTIFICATE = "-----BEGIN CERTIFICATE-----";
+/** OpenSSL writes `TRUSTED` for a certificate with settings of trust, as in the bundles of Red Hat. */
+const pemCertificates = /-----BEGIN ((?:TRUSTED )?CERTIFICATE)-----[^-]+-----END \1-----/g;
+const certificateBegins = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----/g;
+const comments = /^[ \t]*#.*$/gm;
 /** Also matches the first line of a certificate that is cut off, so that {@link firstCertificate} finds it. */
 const pemBlocks =
-  /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)|-----BEGIN CERTIFICATE-----/g;
+  /(-----BEGIN [A-Z0-9 ]+-----)([^-]*)(-----END [A-Z0-9 ]+-----)|-----BEGIN (?:TRUSTED )?CERTIFICATE-----/g;
 const base64 = /^[A-Za-z0-9+/]+=*$/;
 const lines = /.{1,64}/g;
 /** `-----BEGIN` in base64. */
@@ -17,7 +18,7 @@ const ENCODED_BEGIN = "LS0tLS1CRUdJT";
  * copied out of YAML and JSON files.
  */
 export function decodePem(bytes: Uint8Array): Buffer {
-  const text = decodeText(bytes);
+  const text = decodeText(bytes).replace(comments, "");
   const blocks = [...text.matchAll(pemBlocks)].map(([block, begin, body = "", end]) => {
     const data = body.replace(/\\[nr]|[\s\uFEFF]/g, "");
     return base64.test(data) ? [begin, ...(data.match(lines) ?? []), end].join("\n") : block;
@@ -25,11 +26,14 @@ export function decodePem(bytes: Uint8Array): Buffer {
   return Buffer.from(blocks.length === 0 ? text : `${blocks.join("\n")}\n`);
 }
 
+export function certificatesIn(pem: Buffer): readonly string[] {
+  return pem.toString("latin1").match(pemCertificates) ?? [];
+}
+
 /** Checks all certificates of a file, because OpenSSL ignores what follows a damaged one. */
 export function firstCertificate(pem: Buffer, file: string): X509Certificate {
-  const contents = pem.toString("latin1");
-  const found = contents.match(pemCertificates) ?? [];
-  if (contents.split(BEGIN_CERTIFICATE).length - 1 > found.length) {
+  const found = certificatesIn(pem);
+  if (pem.toString("latin1").split(certificateBegins).length - 1 > found.length) {
     throw new Error(`${file} contains a certificate that is cut off or damaged`);
   }
   try {

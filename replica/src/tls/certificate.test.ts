@@ -44,3 +44,28 @@ it.each([
   writeFileSync(caFile, bundle(authority.cert));
   await expect(readCertificate({ ...files, caFile })).rejects.toThrow("a certificate that is cut off");
 });
+
+it.each([
+  [
+    "a comment that names the first line of a certificate",
+    () => "# Copy from -----BEGIN CERTIFICATE----- on\n",
+  ],
+  ["a certificate that is commented out", (other: string) => other.replace(/^(?=.)/gm, "# ")],
+])("a file of authorities may have %s", async (_what, comment) => {
+  const files = await authority.issue("server");
+  const caFile = `${files.certFile}.ca`;
+  writeFileSync(caFile, authority.cert);
+  const expected = await readCertificate({ ...files, caFile });
+  writeFileSync(caFile, comment(readFileSync(files.certFile, "utf8")) + authority.cert);
+  expect(await readCertificate({ ...files, caFile })).toEqual(expected);
+});
+
+it("an authority may have the label of `openssl x509 -trustout`, and is checked like others", async () => {
+  const files = await authority.issue("server");
+  const caFile = `${files.certFile}.ca`;
+  const trusted = authority.cert.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE");
+  writeFileSync(caFile, trusted);
+  expect(String((await readCertificate({ ...files, caFile })).ca)).toContain("TRUSTED");
+  writeFileSync(caFile, authority.cert + trusted.slice(0, 200));
+  await expect(readCertificate({ ...files, caFile })).rejects.toThrow("a certificate that is cut off");
+});

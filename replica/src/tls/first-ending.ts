@@ -1,13 +1,12 @@
 import { X509Certificate } from "node:crypto";
-
-const pemCertificates = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+import { certificatesIn } from "@rstore/proto/program/pem-files";
 
 /**
  * The certificate that ends first among `own` and its authorities in these PEM files. Callers refuse `own` from then on. Of
  * several chains, such as those of a renewed authority, the one that lasts longest counts.
  */
 export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509Certificate {
-  const texts = pems.flatMap((pem) => pem.toString("latin1").match(pemCertificates) ?? []);
+  const texts = pems.flatMap(certificatesIn);
   const others = [...new Set(texts)]
     .map((text) => new X509Certificate(text))
     .filter(({ raw }) => !raw.equals(own.raw));
