@@ -26,7 +26,7 @@ describe.skipIf(announced(missingChromium))("the console in a browser", { timeou
   }
 
   async function open(
-    { metricsUrl }: ReplicaProcess,
+    { metricsUrl }: Pick<ReplicaProcess, "metricsUrl">,
     options: NonNullable<Parameters<Browser["newPage"]>[0]> = {},
     prepare: (page: Page) => Promise<void> = async () => {},
   ): Promise<OpenPage> {
@@ -90,6 +90,12 @@ describe.skipIf(announced(missingChromium))("the console in a browser", { timeou
       expect(complaints).toEqual([]);
       expect(requests.filter((url) => !url.startsWith(`${replica.metricsUrl}/console`))).toEqual([]);
     }
+  });
+
+  it("works at an address with a user and a password", async () => {
+    const metricsUrl = cluster().replica(0).metricsUrl.replace("://", "://alice:secret@");
+    const { page } = await open({ metricsUrl });
+    await sees(page, "#headline", /^Healthy$/);
   });
 
   it("shows and announces a killed leader and the next one without a reload", async () => {

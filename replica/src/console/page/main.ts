@@ -10,6 +10,8 @@ import { MembersTable } from "./members.ts";
 const POLL_MS = 1_000;
 const ANSWER_MAX_MS = 4_000;
 const HISTORY_MS = 600_000;
+/** A relative URL would inherit a user and a password from the page's address, and `fetch` refuses those. */
+const STATE_URL = new URL("console/state.json", location.origin + location.pathname);
 
 const members = new MembersTable();
 const historyView = new HistoryView();
@@ -28,7 +30,7 @@ async function poll(): Promise<void> {
   if (isAsking) return;
   isAsking = true;
   try {
-    const answer = await fetch(`console/state.json?after=${encodeURIComponent(cursor)}`, {
+    const answer = await fetch(`${STATE_URL}?after=${encodeURIComponent(cursor)}`, {
       signal: AbortSignal.timeout(ANSWER_MAX_MS),
       cache: "no-store",
     });
