@@ -84,7 +84,7 @@ export function raceConnections<C extends Contender>(
   return race.promise;
 }
 
-/** A login needs a majority of the members, so it can be late at a replica that is connected. */
+/** A login may wait for a majority of the members, so it can be late at a replica that is connected. */
 function lateMessage(late: readonly Contender[]): string {
   const connected = late.find(({ connection }) => connection.waitsForLogin);
   if (connected !== undefined) return `the login at ${connected.url} did not end in time`;
