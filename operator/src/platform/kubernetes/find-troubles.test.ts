@@ -89,6 +89,16 @@ describe("claims that are older than the store", () => {
     expect(found?.message).toMatch(/of data-demo-0, data-demo-2 is slow, not fast/);
   });
 
+  it("are not to be deleted in a store of one", () => {
+    const { spec, ...rest } = store("fast");
+    const [found] = findTroubles(
+      { ...rest, spec: { ...spec, replicas: 1 } },
+      seen({ classes: ["slow"] }),
+      alone,
+    );
+    expect(found?.message).toContain("first raise spec.replicas to 3");
+  });
+
   it.each([[undefined], ["slow"]])("are fine when spec has the class %s", (wanted) => {
     expect(findTroubles(store(wanted), seen({ classes: ["slow"] }), alone)).toEqual([]);
   });

@@ -3,6 +3,7 @@ import type { Finding } from "../../plan/outcome.ts";
 import { voterLabel } from "./names.ts";
 import { findOtherSize } from "./new-volume-size.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
+import { replacementAdvice } from "./replacement-advice.ts";
 import type { Store } from "./store.ts";
 import { isMet } from "./volume-nodes.ts";
 import { isOutOfMemory, memoryWords, replicaStatus } from "./waiting-detail.ts";
@@ -75,7 +76,7 @@ function findOtherClasses({ spec }: Store, { claims }: StoreObjects): readonly F
   const others = [...claims.values()].filter(({ spec }) => (spec?.storageClassName ?? "") !== wanted);
   if (others.length === 0) return [];
   const classes = new Set(others.map(({ spec }) => spec?.storageClassName || "none"));
-  const message = `the storage class of ${namesOf(others)} is ${[...classes].join(", ")}, not ${wanted || "none"} as in spec, since these claims are older than the store. To move a member, delete its claim and its pod, one member at a time`;
+  const message = `the storage class of ${namesOf(others)} is ${[...classes].join(", ")}, not ${wanted || "none"} as in spec, since these claims are older than the store. ${replacementAdvice(spec)}`;
   return [{ level: "notice", reason: "OtherStorageClass", message }];
 }
 

@@ -109,6 +109,19 @@ describe("volumes grow one at a time", () => {
     expect(findings[0]).toMatchObject({ level: "trouble", reason: "VolumesTooSmall" });
   });
 
+  it.each([
+    [1, "first raise spec.replicas to 3"],
+    [2, "first raise spec.replicas to 3"],
+    [3, "wait until 3 of 3 voters are alive and caught up, then delete"],
+  ])("a store of %i is advised to give up a small volume only if it can spare one", (replicas, advice) => {
+    const { findings } = planVolumeGrowth(
+      storeOf({ replicas, storage: { size: "20Gi" } }),
+      observe({}),
+      false,
+    );
+    expect(findings[0]?.message).toContain(advice);
+  });
+
   it("the smallest volume is the lowest size that spec may return to", () => {
     expect(smallestVolumeSize(observe(grown, {}))).toBe("10Gi");
     expect(smallestVolumeSize(observe())).toBeUndefined();

@@ -3,6 +3,7 @@ import type { V1PersistentVolumeClaim } from "../../kube/objects.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import { isReady } from "./observe-pod.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
+import { replacementAdvice } from "./replacement-advice.ts";
 import type { Store } from "./store.ts";
 
 /** What to do about volumes that are smaller than `spec.storage.size`. */
@@ -49,7 +50,7 @@ export function planVolumeGrowth({ spec }: Store, objects: ObservedVolumes, mayG
     .filter(({ bytes }) => bytes < wantedBytes)
     .sort((a, b) => a.slot - b.slot);
   if (small.length === 0) return { findings: [] };
-  const slots = small.map(({ slot }) => slot).join(", ");
+  const slots = `${small.length === 1 ? "slot" : "slots"} ${small.map(({ slot }) => slot).join(", ")}`;
   const failed = small.find((volume) => failureOf(volume) !== undefined);
   if (failed !== undefined) {
     const message = `volumes can't grow to ${size}: ${failureOf(failed)}. Correct that, or lower spec.storage.size again`;
@@ -61,10 +62,10 @@ export function planVolumeGrowth({ spec }: Store, objects: ObservedVolumes, mayG
   }
   if (!mayGrow) {
     const name = small[0]?.claim.spec?.storageClassName;
-    const message = `the volumes of slots ${slots} are smaller than spec.storage.size (${size}), and storage class ${name} has no allowVolumeExpansion. New members get volumes of the new size: replace the members one at a time`;
+    const message = `volumes are smaller than spec.storage.size (${size}) in ${slots}, and storage class ${name} has no allowVolumeExpansion. New members get volumes of the new size. ${replacementAdvice(spec)}`;
     return { findings: [trouble(message)] };
   }
-  const message = `volumes are growing to ${size}, one at a time; left: slots ${slots}`;
+  const message = `volumes are growing to ${size}, one at a time; left: ${slots}`;
   const findings: readonly Finding[] = [{ level: "progress", reason: "GrowingVolumes", message }];
   if (small.some(({ requestedBytes }) => requestedBytes >= wantedBytes)) return { findings };
   const unready = [...objects.pods].filter(([, pod]) => !isReady(pod)).map(([slot]) => slot);
