@@ -112,7 +112,7 @@ describe("volumes grow one at a time", () => {
   it.each([
     [1, "first raise spec.replicas to 3"],
     [2, "first raise spec.replicas to 3"],
-    [3, "wait until 3 of 3 voters are alive and caught up, then delete"],
+    [3, "wait until 3 of 3 voters are alive and caught up and nothing is in progress"],
   ])("a store of %i is advised to give up a small volume only if it can spare one", (replicas, advice) => {
     const { findings } = planVolumeGrowth(
       storeOf({ replicas, storage: { size: "20Gi" } }),
