@@ -1,6 +1,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { checkSpec } from "@rstore/operator/internal/platform/process/check-spec";
+import { exitCodes } from "@rstore/replica/internal/errors";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { etcdReference } from "../etcd/reference.ts";
@@ -73,6 +74,23 @@ it("documents and packages name the same minimum version of Node.js", () => {
   ]);
   expect(named.length).toBeGreaterThan(2);
   expect([...new Set([...packages, ...named.map(([, major]) => `>=${major}`)])]).toHaveLength(1);
+});
+
+it("packages, chart and the images in documents have one version", () => {
+  const packages = ["", "proto", "replica", "client", "operator", "charts", "test"].map(
+    (folder) => (JSON.parse(readRepositoryFile(join(folder, "package.json"))) as { version: string }).version,
+  );
+  const { appVersion } = parse(readRepositoryFile("charts/rstore/Chart.yaml")) as { appVersion: string };
+  const tags = documents.flatMap(({ text }) => [
+    ...text.matchAll(/rstore-(?:replica|operator):(\d+\.\d+\.\d+)/g),
+  ]);
+  expect(tags.length).toBeGreaterThan(2);
+  expect([...new Set([...packages, appVersion, ...tags.map(([, tag]) => tag)])]).toHaveLength(1);
+});
+
+it("docs/reference/exit-codes.md has a row for each exit code of a replica", () => {
+  const rows = readRepositoryFile("docs/reference/exit-codes.md").matchAll(/^\| (\d+) \| `(\w+)` \|/gm);
+  expect(Object.fromEntries([...rows].map(([, code, name]) => [name, Number(code)]))).toEqual(exitCodes);
 });
 
 describe("references in the documents", () => {
