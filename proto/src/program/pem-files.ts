@@ -18,12 +18,18 @@ const ENCODED_BEGIN = "LS0tLS1CRUdJT";
  * copied out of YAML and JSON files.
  */
 export function decodePem(bytes: Uint8Array): Buffer {
-  const text = decodeText(bytes).replace(comments, "");
+  const text = withoutComments(decodeText(bytes));
   const blocks = [...text.matchAll(pemBlocks)].map(([block, begin, body = "", end]) => {
     const data = body.replace(/\\[nr]|[\s\uFEFF]/g, "");
     return base64.test(data) ? [begin, ...(data.match(lines) ?? []), end].join("\n") : block;
   });
   return Buffer.from(blocks.length === 0 ? text : `${blocks.join("\n")}\n`);
+}
+
+/** In a file of one line, as copied out of JSON, a comment ends at an escaped line feed. */
+function withoutComments(text: string): string {
+  const isOneLine = !/[\r\n]/.test(text.trim());
+  return (isOneLine ? text.replaceAll("\\n", "\n") : text).replace(comments, "");
 }
 
 export function certificatesIn(pem: Buffer): readonly string[] {

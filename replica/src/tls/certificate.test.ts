@@ -60,6 +60,16 @@ it.each([
   expect(await readCertificate({ ...files, caFile })).toEqual(expected);
 });
 
+it("a file of authorities that begins with a comment may be copied out of JSON", async () => {
+  const files = await authority.issue("server");
+  const caFile = `${files.certFile}.ca`;
+  writeFileSync(caFile, authority.cert);
+  const expected = await readCertificate({ ...files, caFile });
+  const old = readFileSync(files.certFile, "utf8").replace(/^(?=.)/gm, "# ");
+  writeFileSync(caFile, `${`# Root\n${old}${authority.cert}`.replaceAll("\n", "\\n")}\n`);
+  expect(await readCertificate({ ...files, caFile })).toEqual(expected);
+});
+
 it("an authority may have the label of `openssl x509 -trustout`, and is checked like others", async () => {
   const files = await authority.issue("server");
   const caFile = `${files.certFile}.ca`;
