@@ -163,7 +163,10 @@ it("with --metrics-access users, the metrics port serves probes to everybody, an
     const answers = await Promise.all(statuses.map((authorization) => get(path, authorization)));
     expect(answers.map(({ status }) => status)).toEqual([401, 401, 401, path === "/other" ? 404 : 200]);
     expect(answers[0]!.headers.get("www-authenticate")).toContain("Basic");
-    expect(await answers[0]!.json()).toMatchObject({ reason: "unauthenticated" });
+    expect(await answers[0]!.json()).toMatchObject({
+      reason: "unauthenticated",
+      error: expect.stringContaining("--metrics-tls-ca-file"),
+    });
   }
   const body = JSON.stringify({ name: "prometheus", password: "scrape" });
   const login = await fetch(`${replica.clientUrl}/v3/auth/authenticate`, { method: "POST", body });

@@ -23,7 +23,7 @@ export function tokenRefused(why: string): ReplicaError {
 
 export function loginMissing(): ReplicaError {
   const message =
-    "access control is on: call with a user and password (--user NAME:PASSWORD), a token, or a client certificate if the replica has --client-tls-ca-file";
+    "access control is on: call with a user and password (--user NAME:PASSWORD), a token, or a client certificate if the replica has --client-tls-ca-file (for metrics: --metrics-tls-ca-file)";
   return new ReplicaError("unauthenticated", message, {
     outcome: "not-applied",
     detail: { subject: "user" },
