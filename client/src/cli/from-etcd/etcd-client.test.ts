@@ -9,7 +9,7 @@ import { Auth, KV, RangeResponseSchema } from "@rstore/proto/etcd/rpc";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { closedUrl } from "../../testing/client-harness.ts";
-import { EtcdClient, type EtcdOptions } from "./etcd-client.ts";
+import { EtcdClient, type EtcdOptions, problemOf } from "./etcd-client.ts";
 
 async function listen(server: Server, scheme = "http"): Promise<string> {
   const sockets = new Set<Socket>();
@@ -194,6 +194,19 @@ test("the error for a connection that closes after the TLS handshake names the c
   const closed = new ConnectError("http/2 stream closed with error code CANCEL (0x8)", Code.Canceled);
   const client = clientOf((await closedUrl()).replace("http", "https"));
   await expect(client.recover(closed, 0)).rejects.toThrow(/\(0x8\): it may refuse the client certificate/);
+});
+
+test.each(["read ECONNRESET", "write EPIPE"])(
+  "the error for a connection that ends by %s names TLS",
+  async (text) => {
+    const reset = new ConnectError(text, Code.Aborted, undefined, undefined, new Error(text));
+    await expect(clientOf(await closedUrl()).recover(reset, 0)).rejects.toThrow("with https://");
+  },
+);
+
+test("the error for an expired client certificate says that it may not be valid yet", () => {
+  const alert = new Error("SSL routines:ssl3_read_bytes:ssl/tls alert certificate expired");
+  expect(problemOf(alert)).toContain("has expired or is not valid yet");
 });
 
 test("the error for an etcd with TLS 1.2 that requires a certificate names --etcd-cert", async () => {

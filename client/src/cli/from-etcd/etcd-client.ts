@@ -258,6 +258,9 @@ export function problemOf(thrown: unknown): string {
   if (!(cause instanceof Error)) return rawMessage;
   // TLS 1.2 has one alert for a missing client certificate and for no common cipher suite.
   if (/alert handshake failure/.test(cause.message)) return "it refuses the TLS handshake";
+  // Go sends this alert for both ends of the validity period.
+  if (/alert certificate expired/.test(cause.message))
+    return "it refuses the client certificate, which has expired or is not valid yet by the clock of the etcd";
   return connectionFailure(cause);
 }
 
@@ -281,7 +284,7 @@ const advice: Advice = [
 /** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
 const addressAdvice = (url: string): Advice => [
   [
-    /stream closed|connection was closed/,
+    /stream closed|connection was closed|ECONNRESET|EPIPE/,
     url.startsWith("https:")
       ? ": it may refuse the client certificate, such as a revoked one: see the log of the etcd. Otherwise check that the port serves gRPC"
       : ": if it expects TLS, give its address with https://. Otherwise check that the port serves gRPC",
