@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { Code } from "@connectrpc/connect";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EtcdSession } from "./etcd-session.ts";
 
 /** A session with a server that accepts connections and sends nothing. */
@@ -42,4 +42,27 @@ test("a TLS handshake that hangs fails with an error that is retried", async () 
   const failed = session.request("POST", "/", {}, {}).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(20_000);
   expect(await failed).toMatchObject({ code: Code.Unavailable });
+});
+
+describe("a connect that hangs, as behind a firewall that drops packets,", () => {
+  function connecting(): { session: EtcdSession; failed: Promise<unknown> } {
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
+    // The lookup never answers, so the socket stays in the state of connecting.
+    const options = { rejectUnauthorized: true, lookup: () => {} };
+    const session = new EtcdSession("https://etcd.example:2379", options);
+    return { session, failed: session.request("POST", "/", {}, {}).catch((error: unknown) => error) };
+  }
+
+  test("fails with an error that is retried", async () => {
+    const { failed } = connecting();
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(await failed).toMatchObject({ code: Code.Unavailable });
+  });
+
+  test("ends when the session is closed", async () => {
+    const { session, failed } = connecting();
+    session.close();
+    expect(await failed).toMatchObject({ code: Code.Canceled });
+  });
 });

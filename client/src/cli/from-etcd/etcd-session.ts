@@ -7,6 +7,8 @@ import {
   type SecureClientSessionOptions,
 } from "node:http2";
 import { Code, ConnectError } from "@connectrpc/connect";
+import { connectSocket } from "../../connect-socket.ts";
+import type { TlsOptions } from "../../types.ts";
 
 /** etcd closes connections that are pinged more than once in 5 s. */
 const pingEveryMs = 10_000;
@@ -19,6 +21,8 @@ export class EtcdSession {
   readonly authority: string;
   readonly #tls: SecureClientSessionOptions;
   #session: ClientHttp2Session | undefined;
+  /** Ends the newest connection. */
+  #destroy: ((error: ConnectError) => void) | undefined;
   /** Whether etcd has sent anything since the last ping. */
   #isHeard = true;
 
@@ -55,7 +59,7 @@ export class EtcdSession {
 
   close(): void {
     // Without an error, a pending call would wait for its timeout.
-    this.#session?.destroy(new ConnectError("the connection was closed", Code.Canceled));
+    this.#destroy?.(new ConnectError("the connection was closed", Code.Canceled));
   }
 
   #usable(): ClientHttp2Session | undefined {
@@ -65,11 +69,18 @@ export class EtcdSession {
 
   #open(): Promise<ClientHttp2Session> {
     const settings = { initialWindowSize: windowBytes };
-    const session = connect(this.authority, { ...this.#tls, settings });
+    const socket = connectSocket(this.authority, this.#tls as TlsOptions);
+    const session = connect(this.authority, { settings, createConnection: () => socket });
+    const destroy = (error: ConnectError): void => {
+      session.destroy(error);
+      // Node.js would first wait for the connect, which takes two minutes to fail if packets are dropped.
+      if (socket.connecting) socket.destroy();
+    };
+    this.#destroy = destroy;
     this.#session = session;
     this.#isHeard = true;
     const pings = setInterval(() => {
-      if (!this.#isHeard) session.destroy(new ConnectError("the connection is silent", Code.Unavailable));
+      if (!this.#isHeard) destroy(new ConnectError("the connection is silent", Code.Unavailable));
       this.#isHeard = false;
       // Node.js cancels a ping while it connects, so a connect or a TLS handshake that hangs is ended, too.
       if (!session.destroyed) session.ping((error) => (this.#isHeard ||= error === null));
