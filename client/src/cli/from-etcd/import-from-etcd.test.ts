@@ -129,6 +129,30 @@ test("an import fails if a lease has ended in rstore after its keys were compare
   expect(await run()).toMatchObject({ code: 1, stdout: "", stderr });
 });
 
+// The deadline is shorter than the retries of a call to etcd.
+test("a failed import does not wait for etcd's answer about a lease", { timeout: 45_000 }, async () => {
+  from.leases.add(7n);
+  from.put("a", "1", 7n);
+  // With this TTL, a renewal is always due.
+  fakeLeases().mockResolvedValue([1n]);
+  from.onWatch = async () => {
+    const has = vi.spyOn(from.leases, "has").mockImplementation(() => {
+      throw new ConnectError("no leader", Code.Unavailable);
+    });
+    await vi.waitUntil(() => has.mock.calls.length > 0, 10_000);
+    throw new ConnectError("refused", Code.InvalidArgument);
+  };
+  expect(await run("--follow")).toMatchObject({ code: 1, stderr: expect.stringContaining("refused") });
+});
+
+test("a failed import advises a repetition only if no program writes to rstore", async () => {
+  from.put("a", "1");
+  from.onWatch = () => {
+    throw new ConnectError("refused", Code.InvalidArgument);
+  };
+  expect((await run("--follow")).stderr).toContain("if no program writes to rstore yet, run it again");
+});
+
 describe("when a follower misses changes and copies all keys again", () => {
   /** Makes the changes while the import follows, and compacts them. */
   async function runWith(change: () => unknown) {

@@ -29,7 +29,8 @@ export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
 const patienceMs = 60_000;
 /** A pass is repeated if etcd compacts its revision meanwhile. */
 const passesMax = 10;
-const stoppedAdvice = "the import has stopped: run it again, and it writes only what differs";
+const stoppedAdvice =
+  "the import has stopped: if no program writes to rstore yet, run it again. It writes only what differs";
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -115,7 +116,7 @@ class EtcdImport {
   }
 
   async #import(): Promise<void> {
-    const { context, options, leases } = this.#parts;
+    const { context, options, range, leases } = this.#parts;
     const keys = await this.#atRevision((revision) => this.#check(revision));
     if (keys === 0) {
       const which =
@@ -146,6 +147,8 @@ class EtcdImport {
       await this.#tellEnd(revision);
     } finally {
       ending.abort();
+      // A renewal would wait another minute for an etcd that does not answer.
+      range.client.close();
       await tending;
     }
   }
