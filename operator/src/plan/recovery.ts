@@ -134,9 +134,17 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
     const advice = "Restore the original volumes, or delete the resource and its claims to start again";
     return { findings: [majorityLost(`${what}. ${advice}`)] };
   }
-  const mute = awaited.filter(({ report }) => report.kind === "member" && report.leaderless);
-  const others = awaited.filter((slot) => !mute.includes(slot));
+  // The disk of such a member ends with its process, and may be the last copy of the data.
+  const going = awaited.filter((slot) => slot.report.kind === "member" && isDiskGoing(slot));
+  const staying = awaited.filter((slot) => !going.includes(slot));
+  const mute = staying.filter(({ report }) => report.kind === "member" && report.leaderless);
+  const others = staying.filter((slot) => !mute.includes(slot));
   const advice = [
+    ...(going.length === 0
+      ? []
+      : [
+          `The replicas in ${describeSlots(view, indicesOf(going))} run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see "When the majority is lost" in docs/guide/troubleshooting.md`,
+        ]),
     ...(others.length === 0
       ? []
       : [

@@ -182,6 +182,34 @@ conditions:
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 need version 0.2.0 or later (spec.version)"
 ---
+title: "the last disk has a deleted claim: its process is not restarted for a new template"
+given:
+  spec: { replicas: 3, recover: {} }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: leaderless a 60 2@90, hash: h0, claim: deleting }
+    - { says: blank b2 }
+    - { says: blank c2 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+---
+title: "a replica on a deleted claim is not restarted to learn where its log ends"
+given:
+  spec: { replicas: 3, recover: {} }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: leaderless a 60, hash: h0, claim: deleting }
+    - { says: blank b2 }
+    - { says: blank c2 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+---
 title: "recorded: the process in the slot starts again to recover its disk"
 given:
   spec: { replicas: 3, recover: { plan: a-2-90 } }
