@@ -168,7 +168,11 @@ function explainNoLeader(view: View): readonly Finding[] {
   const isOver = members.every((index) => isLeaderless(view, view.slot(index)!, LEADERLESS_GRACE_SECONDS));
   if (!isOver) return [];
   const others = asked.filter((index) => !members.includes(index));
-  const advice = "restore the original volumes, or delete the resource and its claims";
+  const save =
+    members.length === 0
+      ? ""
+      : "save the keys with `rstore export --serializable` in a member's pod, and only then ";
+  const advice = `restore the original volumes, or ${save}delete the resource and its claims`;
   const what =
     members.length === 0
       ? `none belongs to a member of the cluster: ${advice}`

@@ -320,7 +320,7 @@ const degraded = {
     meaning:
       "The disks of a majority are lost: they are empty, hold other members, or were on nodes that are gone. Acknowledged writes may be lost.",
     action:
-      "Bring the disks back if you can. Otherwise [go on with what is left](../guide/backup.md#go-on-on-kubernetes), or restore a backup.",
+      "Bring the disks back if you can. Otherwise [go on with what is left](../guide/backup.md#go-on-on-kubernetes), or restore a backup. If a replica runs on a deleted claim, [keep its volume](../guide/troubleshooting.md#when-the-majority-is-lost) first.",
   },
   BootstrapMemberLost: {
     meaning:
@@ -331,7 +331,7 @@ const degraded = {
     meaning:
       "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing.",
     action:
-      "`kubectl exec example-0 -- rstore status --only --output json` shows the `clusterId` of a pod. Delete claim and pod of each member that does not belong to this store.",
+      "`kubectl exec example-0 -- rstore status --only --output json` shows the `clusterId` of a pod. Delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster: to keep the keys, first run `rstore export --serializable` in its pod.",
   },
 } satisfies Explanations;
 
