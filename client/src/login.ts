@@ -17,6 +17,8 @@ import type { Auth } from "./types.ts";
 /** A function that returns tokens is called again after this time, because Kubernetes replaces the mounted file. */
 const tokenMaxAgeMs = 60_000;
 const loginTimeoutMs = 5_000;
+/** Includes the application's function for the secret, which may never return. */
+const loginWaitMaxMs = 2 * loginTimeoutMs;
 
 /** Connections whose requests identify the user. */
 export function connectAs(auth: Auth, connect: Connect): Connect {
@@ -72,15 +74,19 @@ class Logins {
       : undefined;
   }
 
-  /** Calls that need a login at the same time share it. */
+  /** Calls that need a login at the same time share it. A login that ends after its deadline serves later calls. */
   async get(channel: () => Promise<Channel>): Promise<Login> {
     const { current } = this;
     if (current !== undefined) return current;
-    this.#next ??= this.#logIn(channel).finally(() => {
+    if (this.#next !== undefined) return this.#next;
+    const loggedIn = this.#logIn(channel).then((login) => {
+      this.#current = login;
+      return login;
+    });
+    this.#next = withinLoginWait(loggedIn).finally(() => {
       this.#next = undefined;
     });
-    this.#current = await this.#next;
-    return this.#current;
+    return this.#next;
   }
 
   /** Returns false if this login can't be replaced by another one. */
@@ -126,6 +132,15 @@ class Logins {
   }
 }
 
+function withinLoginWait(login: Promise<Login>): Promise<Login> {
+  const deadline = Promise.withResolvers<never>();
+  const timer = setTimeout(() => {
+    const message = `the login did not end within ${loginWaitMaxMs} ms`;
+    deadline.reject(new AttemptError("deadline-exceeded", message, { applied: "no" }));
+  }, loginWaitMaxMs);
+  return Promise.race([login, deadline.promise]).finally(() => clearTimeout(timer));
+}
+
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
 async function given(secret: Secret, field: string): Promise<string> {
   try {
@@ -143,6 +158,8 @@ class IdentifiedConnection implements ReplicaConnection {
   readonly #logins: Logins;
   /** The login of the last stream. */
   #streamLogin: Login | undefined;
+  /** The calls of `open` that have a channel and wait for the login. */
+  #waitingOpens = 0;
 
   constructor(connection: ReplicaConnection, logins: Logins) {
     this.#connection = connection;
@@ -159,12 +176,13 @@ class IdentifiedConnection implements ReplicaConnection {
   }
 
   get waitsForLogin(): boolean {
-    return this.#connection.ready !== undefined && this.#logins.current === undefined;
+    return this.#waitingOpens > 0;
   }
 
   async open(): Promise<Channel> {
     const channel = await this.#connection.open();
-    await this.#logins.get(async () => channel);
+    this.#waitingOpens++;
+    await this.#logins.get(async () => channel).finally(() => this.#waitingOpens--);
     return this.#identified(channel);
   }
 
