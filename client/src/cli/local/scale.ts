@@ -50,7 +50,7 @@ export async function scale(replicas: number, options: ScaleOptions, io: CliIo):
     const resource = readStatusFile(folder);
     expectWanted(folder, replicas);
     if (resource?.spec.replicas === replicas) {
-      const line = progressOf(resource);
+      const line = progressOf(resource) || whyNotObserved(resource);
       if (line !== told && line !== "") options.onProgress(line);
       told = line;
       if (isSettled(resource)) return { replicas, settled: true };
@@ -101,4 +101,12 @@ function progressOf({ status, metadata }: StoredResource): string {
     ({ type, status: is }) => type !== "Available" && is === "True",
   );
   return shown.map(({ message }) => message).join("; ");
+}
+
+function whyNotObserved({ status, metadata }: StoredResource): string {
+  const unknown = status.conditions?.find(
+    ({ reason, observedGeneration }) =>
+      reason === "NotObserved" && observedGeneration === metadata.generation,
+  );
+  return unknown?.message ?? "";
 }

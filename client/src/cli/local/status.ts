@@ -75,23 +75,32 @@ export function describeLocal(data: string, io: CliIo): LocalStatus {
 
 function membersFrom({ status }: StoredResource, ports: Ports, folder: string, running: boolean) {
   const bySlot = (status.members ?? []).toSorted((a, b) => (a.slot ?? 9) - (b.slot ?? 9));
+  // A reconcile that fails leaves the members as they were last seen.
+  const isCurrent = running && !isUnknown(status.conditions ?? []);
   return bySlot.map(({ id, name, role, health, since, slot }) => ({
     id,
     name,
-    role: running ? role : role === "Leader" ? "Follower" : role,
-    health: running ? health : "Unknown",
+    role: isCurrent ? role : role === "Leader" ? "Follower" : role,
+    health: isCurrent || (running && health !== "Healthy") ? health : "Unknown",
     since,
     clientUrl: slot === undefined ? null : slotAddress(slot, ports, folder).clientUrl,
   }));
 }
 
+function isUnknown(conditions: LocalStatus["conditions"]): boolean {
+  return conditions.some(({ type, status }) => type === "Available" && status === "Unknown");
+}
+
+function headline({ running, replicas, readyReplicas, conditions }: LocalStatus): string {
+  const wanted = `${replicas} ${plural(replicas, "replica")} wanted`;
+  if (!running) return `not running: ${wanted}`;
+  if (readyReplicas === 0 && isUnknown(conditions)) return `running, state unknown: ${wanted}`;
+  return `running: ${readyReplicas} of ${replicas} replicas ready`;
+}
+
 export async function localStatusText(described: LocalStatus): Promise<string> {
-  const { running, replicas, readyReplicas, members, conditions, refused, folder } = described;
-  const parts = [
-    running
-      ? `running: ${readyReplicas} of ${replicas} replicas ready, data in ${folder}`
-      : `not running: ${replicas} ${plural(replicas, "replica")} wanted, data in ${folder}`,
-  ];
+  const { members, conditions, refused, folder } = described;
+  const parts = [`${headline(described)}, data in ${folder}`];
   if (members.length > 0) {
     parts.push(
       await table(

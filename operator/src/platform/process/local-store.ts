@@ -6,6 +6,7 @@ import { ReplicaCallError } from "../../member/replica-error.ts";
 import type { Handover, PlanInput } from "../../plan/observation.ts";
 import { type Plan, plan } from "../../plan/plan.ts";
 import type { Step } from "../../plan/step.ts";
+import { notObservedStatus } from "../../status/not-observed.ts";
 import { statusFrom } from "../../status/status.ts";
 import type { Outages } from "../outages.ts";
 import type { StatusChange } from "../status-change.ts";
@@ -125,8 +126,23 @@ export class LocalStore {
       return await this.#turn();
     } catch (error) {
       if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
-      this.#options.events.onFailure((error as Error).message);
+      const { message } = error as Error;
+      this.#options.events.onFailure(message);
+      this.#writeNotObserved(message);
       return idleAgainMs;
+    }
+  }
+
+  /** Otherwise the last status, which may be from an earlier run, would pass for the present one. */
+  #writeNotObserved(why: string): void {
+    const { metadata, status } = this.#resource;
+    const { readyReplicas: _readyReplicas, ready: _ready, ...kept } = status;
+    try {
+      this.#replaceStatus(
+        notObservedStatus(kept, { generation: metadata.generation, nowMs: Date.now(), why }),
+      );
+    } catch {
+      // The disk may be full. The failure of the reconcile is already reported.
     }
   }
 
