@@ -1,9 +1,11 @@
+import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Maintenance } from "@rstore/proto/etcd/rpc";
 import { announced } from "@rstore/proto/testing/skips";
+import { type Bucket, layOutFile, writeFile } from "@rstore/replica/internal/etcd/snapshot/bbolt-file";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { newestVersion } from "../client/newest-version.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -99,3 +101,21 @@ it.skipIf(announced(missing))(
     expect(await rstoreJson(undefined, restore)).toMatchObject({ keys: 1 });
   },
 );
+
+it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is restored at its revision", async () => {
+  const value = Buffer.from("000000000000000c5f0000000000000000", "hex");
+  const compaction = { key: Buffer.from("finishedCompactRev"), value, valueBytes: value.length };
+  const buckets: readonly Bucket[] = [
+    { name: "key", entries: () => [] },
+    { name: "meta", entries: () => [[compaction]] },
+  ];
+  const proceed = async (): Promise<void> => {};
+  const database = Buffer.concat(
+    await Array.fromAsync(writeFile(buckets, await layOutFile(buckets, proceed), proceed)),
+  );
+  const { directory } = await clusterForTest(0);
+  const file = join(directory, "snapshot.db");
+  writeFileSync(file, Buffer.concat([database, createHash("sha256").update(database).digest()]));
+  const restore = ["restore", file, "--data-dir", join(directory, "r1")];
+  expect(await rstoreJson(undefined, restore)).toMatchObject({ from: { revision: 12 } });
+});

@@ -40,6 +40,11 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
   try {
     // Keys are in the order of revisions, but a file can only be read forwards.
     for await (const { key } of database.entries("key")) revision = Number(key.readBigUInt64BE());
+    // A compaction of etcd 3.4 removes the newest revisions if they are deletes.
+    for await (const { key, value } of database.entries("meta")) {
+      if (key.toString().endsWith("CompactRev"))
+        revision = Math.max(revision, Number(value.readBigUInt64BE()));
+    }
     for await (const _ of database.entries("authUsers")) hasUsers = true;
   } catch (error) {
     await database.close();
