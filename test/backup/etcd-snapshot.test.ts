@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Maintenance } from "@rstore/proto/etcd/rpc";
@@ -110,9 +111,7 @@ it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is re
     { name: "meta", entries: () => [[compaction]] },
   ];
   const proceed = async (): Promise<void> => {};
-  const database = Buffer.concat(
-    await Array.fromAsync(writeFile(buckets, await layOutFile(buckets, proceed), proceed)),
-  );
+  const database = await buffer(writeFile(buckets, await layOutFile(buckets, proceed), proceed));
   const { directory } = await clusterForTest(0);
   const file = join(directory, "snapshot.db");
   writeFileSync(file, Buffer.concat([database, createHash("sha256").update(database).digest()]));
