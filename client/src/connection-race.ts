@@ -32,6 +32,8 @@ export function raceConnections<C extends Contender>(
   const waiting = new Set<C>();
   let started = 0;
   let failure: unknown;
+  /** A refused login explains more than an endpoint that is down. */
+  let refusal: AttemptError | undefined;
   let over = false;
   let headStart: ReturnType<typeof setTimeout> | undefined;
   const end = (): void => {
@@ -61,11 +63,12 @@ export function raceConnections<C extends Contender>(
         onFailed(endpoint);
         endpoint.failure = error;
         failure ??= error;
+        if (error instanceof AttemptError && error.reason === "unauthenticated") refusal = error;
         if (over) return;
         if (started < contenders.length) startNext();
         else if (waiting.size === 0) {
           end();
-          race.reject(failure);
+          race.reject(refusal ?? failure);
         }
       },
     );
@@ -78,7 +81,9 @@ export function raceConnections<C extends Contender>(
     end();
     // A retry that began shortly before the deadline must not hide why the earlier attempts failed.
     const known = late.every((endpoint) => endpoint.failure !== undefined) ? late[0]?.failure : undefined;
-    race.reject(known ?? new AttemptError("deadline-exceeded", lateMessage(late), { applied: "no" }));
+    race.reject(
+      refusal ?? known ?? new AttemptError("deadline-exceeded", lateMessage(late), { applied: "no" }),
+    );
   }, timeoutMs);
   startNext();
   return race.promise;

@@ -1,0 +1,19 @@
+import { expect, it } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
+import { type Contender, raceConnections } from "./connection-race.ts";
+import type { ReplicaConnection } from "./transport.ts";
+
+function contender(open: () => Promise<never>): Contender {
+  const connection = { open } as unknown as ReplicaConnection;
+  return { url: "http://a.example:4001", connection, failures: 1, failure: undefined };
+}
+
+it.each([
+  ["refuses connections", () => Promise.reject(new AttemptError("unavailable", "down", { applied: "no" }))],
+  ["is silent", () => new Promise<never>(() => {})],
+])("a refused login is reported although another endpoint %s", async (_what, open) => {
+  const refusal = new AttemptError("unauthenticated", "the password is wrong", { applied: "no" });
+  const contenders = [contender(open), contender(() => Promise.reject(refusal))];
+  const ignore = (): void => {};
+  await expect(raceConnections(contenders, 100, ignore, ignore)).rejects.toBe(refusal);
+});
