@@ -38,3 +38,8 @@ it("an authority's file without the root certificate gets its own advice", () =>
   const error = Object.assign(new Error("unable to get issuer"), { code: "UNABLE_TO_GET_ISSUER_CERT" });
   expect(adviceFrom(new RstoreError("unavailable", connectionFailure(error)))).toMatch(/append the root/);
 });
+
+it("a cluster version that a setting holds back is not blamed on old replicas", () => {
+  const held = new RstoreError("unsupported-version", "member c limits it to 1 (clusterVersionMax)");
+  expect(adviceFrom(held)).toMatch(/^`rstore status` shows .* who holds it back/);
+});

@@ -113,8 +113,9 @@ export function adviceFrom(error: unknown): string | undefined {
     case "compare-failed":
       return "nothing was changed.";
     case "unimplemented":
-    case "unsupported-version":
       return "the replicas are older than this command: see `rstore version`, and the cluster version in `rstore status`.";
+    case "unsupported-version":
+      return "`rstore status` shows the cluster version and who holds it back, and `rstore version` the versions of the replicas.";
     case "internal":
     case "outcome-unknown":
       return error.facts.requestId === undefined
