@@ -16,7 +16,8 @@ export const storageMessages = defineMessages({
     fields: { minIndex: "lowest usable index of the snapshot", why: "the reason" },
     meaning:
       "The store is damaged or missing, and the log cannot restore it. The member does not vote or serve until it has a snapshot.",
-    action: "Let it recover, and check the disk. If no peer answers, remove the member and add an empty one.",
+    action:
+      "Let it recover, and check the disk. If no peer answers, bring one back. If no other member has the data, keep this directory and restore a backup.",
   },
   "store.recovered": {
     level: "info",
