@@ -5,7 +5,9 @@ import { type Document, parseAllDocuments } from "yaml";
 import { describeStep } from "../../testing/describe-step.ts";
 import { inputFromScenario, type Scenario } from "../../testing/scenario.ts";
 import { statusFrom } from "../status/status.ts";
+import type { PlanInput } from "./observation.ts";
 import { plan } from "./plan.ts";
+import { viewFromInput } from "./view.ts";
 
 /**
  * testdata/*.yaml hold golden plans: a state (`given`, see operator/testing/scenario.ts) with the steps and
@@ -27,13 +29,17 @@ for (const name of readdirSync(folder).sort()) {
       if (value === undefined) document.delete(key);
       else document.set(key, document.createNode(value));
     }
-    return { title, golden, actual };
+    return { title, given, golden, actual };
   });
   if (isUpdate) writeFileSync(path, printGolden(documents));
   describe(`plan ${name}`, () => {
     it.each(cases)("$title", ({ golden, actual }) => {
       if (!isUpdate)
         expect(actual, "if the difference is intended, UPDATE_PLANS=1 writes it").toEqual(golden);
+    });
+    it("no state ends a member that the store can't spare, if its claim is deleted", () => {
+      const ending = cases.filter(({ given }) => endsLastCopy(inputFromScenario(given)));
+      expect(ending.map(({ title }) => title)).toEqual([]);
     });
   });
 }
@@ -50,6 +56,18 @@ function planned(given: Scenario): { steps: string[]; conditions: Record<string,
     steps: result.steps.filter(({ kind }) => kind !== "event").map(describeStep),
     conditions: conditions.length === 0 ? undefined : Object.fromEntries(conditions),
   };
+}
+
+/** Whether a store without a spare voter would lose a member's data by the plan, after somebody has deleted all claims. */
+function endsLastCopy(input: PlanInput): boolean {
+  if (input.deleting || viewFromInput(input).voters.length >= 3) return false;
+  const slots = input.slots.map((slot) =>
+    slot.claim ? { ...slot, claim: { ...slot.claim, deleting: true } } : slot,
+  );
+  const members = slots.filter(({ report }) => report.kind === "member").map(({ index }) => index);
+  return plan({ ...input, slots }).steps.some(
+    (step) => step.kind === "restartSlot" && members.includes(step.slot),
+  );
 }
 
 /** Makes a write to the observation fail. */

@@ -2,6 +2,7 @@ import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-pl
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, RecoveryStatus } from "../api/v1alpha1/types.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
+import { isLastOfMajority } from "./membership.ts";
 import type { Slot } from "./observation.ts";
 import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
@@ -140,11 +141,7 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
   const mute = staying.filter(({ report }) => report.kind === "member" && report.leaderless);
   const others = staying.filter((slot) => !mute.includes(slot));
   const advice = [
-    ...(going.length === 0
-      ? []
-      : [
-          `The replicas in ${describeSlots(view, indicesOf(going))} run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see "When the majority is lost" in docs/guide/troubleshooting.md`,
-        ]),
+    ...(going.length === 0 ? [] : [warnOfDeletedClaims(view, indicesOf(going))]),
     ...(others.length === 0
       ? []
       : [
@@ -157,6 +154,10 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
         ]),
   ];
   return { steps: updateMute(view, mute), findings: [majorityLost([what, ...advice].join(". "))] };
+}
+
+function warnOfDeletedClaims(view: View, slots: readonly number[]): string {
+  return `The replicas in ${describeSlots(view, slots)} run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see "When the majority is lost" in docs/guide/troubleshooting.md`;
 }
 
 /**
@@ -217,6 +218,9 @@ function recoverDisk(view: View, slot: Slot | undefined, index: number): Outcome
     const waiting = replica?.waiting ?? "Starting";
     if (waiting === "Starting") return { findings: [recovering(message)] };
     return { findings: [recovering(message), trouble(`Pod${waiting}`, message)] };
+  }
+  if (slot !== undefined && isLastOfMajority(view, slot)) {
+    return { findings: [majorityLost(`the recovery waits. ${warnOfDeletedClaims(view, [index])}`)] };
   }
   const reason = `the process starts again to recover the disk in slot ${index}`;
   return {

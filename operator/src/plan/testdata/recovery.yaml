@@ -225,6 +225,20 @@ conditions:
   Progressing: "True Recovering: the process starts again to recover the disk in slot 0"
   Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
 ---
+title: "recorded: the process is not ended if its claim was deleted meanwhile"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: leaderless a 60 2@90, claim: deleting }
+    - { says: blank b2 }
+    - { says: blank c2 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the recovery waits. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+---
 title: "it starts with the present template"
 given:
   spec: { replicas: 3, recover: { plan: a-2-90 } }
