@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
 import { connectAs } from "./login.ts";
 import type { Channel, ReplicaConnection, RequestOptions } from "./transport.ts";
 
@@ -8,7 +9,10 @@ afterEach(() => void vi.useRealTimers());
 /** A connection that is never `ready`, as after a silence. Its calls return the header `authorization`. */
 function connectionWith(token: () => Promise<string>): ReplicaConnection {
   const channel: Channel = {
-    call: async (_path, _body, { authorization }) => new TextEncoder().encode(authorization),
+    call: async (_path, _body, { authorization }) => {
+      if (authorization !== "Bearer refused") return new TextEncoder().encode(authorization);
+      throw new AttemptError("unauthenticated", "the login has ended", { applied: "no" });
+    },
   };
   const plain = { ready: undefined, open: async () => channel } as ReplicaConnection;
   return connectAs({ token }, () => plain)("http://replica.example", () => {});
@@ -42,6 +46,45 @@ test("a secret that arrives after the deadline is used by later calls", async ()
   await vi.runAllTimersAsync();
   expect(await authorizationOf(connection)).toBe("Bearer late");
   expect(token).toHaveBeenCalledOnce();
+});
+
+test("a secret that arrives after the deadline ends the wait for the next login", async () => {
+  const late = Promise.withResolvers<string>();
+  const token = vi.fn(() => new Promise<string>(() => {})).mockReturnValueOnce(late.promise);
+  const connection = connectionWith(token);
+  await timeOutLogin(connection);
+  const retried = authorizationOf(connection).catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(0);
+  late.resolve("late");
+  await vi.runAllTimersAsync();
+  expect(await retried).toBe("Bearer late");
+});
+
+test("the connection that began a login opens before those that share it", async () => {
+  const connection = connectionWith(async () => "token");
+  const opened = ["first", "second"].map((name) => connection.open().then(() => name));
+  expect(await Promise.race(opened)).toBe("first");
+});
+
+test("the deadline of a login does not keep a program running", async () => {
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  void connectionWith(() => new Promise(() => {})).open();
+  await vi.advanceTimersByTimeAsync(0);
+  const areReferenced = timers.mock.results.map(({ value }) => value.hasRef());
+  timers.mockRestore();
+  expect(areReferenced).toEqual([false]);
+});
+
+test("a call that waits for the replacement of a refused login keeps a program running", async () => {
+  const token = vi.fn(() => new Promise<string>(() => {})).mockResolvedValueOnce("refused");
+  const timers = vi.spyOn(globalThis, "setInterval");
+  const failed = authorizationOf(connectionWith(token)).catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(0);
+  const areReferenced = timers.mock.results.map(({ value }) => value.hasRef());
+  timers.mockRestore();
+  expect(areReferenced).toEqual([true]);
+  await vi.runAllTimersAsync();
+  expect(await failed).toMatchObject({ reason: "deadline-exceeded" });
 });
 
 test("a connection that has become silent during a login still reports that it waits for the login", async () => {

@@ -55,11 +55,13 @@ interface Login {
   readonly renewAtMs: number;
 }
 
+type NextLogin = Pick<PromiseWithResolvers<Login>, "promise" | "resolve">;
+
 /** The login of a client, which all its connections share. */
 class Logins {
   readonly #auth: Auth;
   #current: Login | undefined;
-  #next: Promise<Login> | undefined;
+  #next: NextLogin | undefined;
   /** The last login that a replica refused. */
   #refused: Login | undefined;
 
@@ -74,19 +76,32 @@ class Logins {
       : undefined;
   }
 
-  /** Calls that need a login at the same time share it. A login that ends after its deadline serves later calls. */
+  /** Calls that need a login at the same time share it. */
   async get(channel: () => Promise<Channel>): Promise<Login> {
     const { current } = this;
     if (current !== undefined) return current;
-    if (this.#next !== undefined) return this.#next;
-    const loggedIn = this.#logIn(channel).then((login) => {
+    this.#next ??= this.#begin(channel);
+    return this.#next.promise;
+  }
+
+  #begin(channel: () => Promise<Channel>): NextLogin {
+    const next = Promise.withResolvers<Login>();
+    const timer = setTimeout(() => {
+      const message = `the login did not end within ${loginWaitMaxMs} ms`;
+      next.reject(new AttemptError("deadline-exceeded", message, { applied: "no" }));
+    }, loginWaitMaxMs);
+    // The login may outlast its calls, and must not delay the end of the program. Browsers have no `unref`.
+    timer.unref?.();
+    this.#logIn(channel).then((login) => {
       this.#current = login;
-      return login;
-    });
-    this.#next = withinLoginWait(loggedIn).finally(() => {
+      // After the deadline, calls may already wait for another login, which can be as slow.
+      this.#next?.resolve(login);
+    }, next.reject);
+    const promise = next.promise.finally(() => {
+      clearTimeout(timer);
       this.#next = undefined;
     });
-    return this.#next;
+    return { promise, resolve: next.resolve };
   }
 
   /** Returns false if this login can't be replaced by another one. */
@@ -130,15 +145,6 @@ class Logins {
       return { authorization: undefined, renewAtMs: performance.now() + tokenMaxAgeMs };
     }
   }
-}
-
-function withinLoginWait(login: Promise<Login>): Promise<Login> {
-  const deadline = Promise.withResolvers<never>();
-  const timer = setTimeout(() => {
-    const message = `the login did not end within ${loginWaitMaxMs} ms`;
-    deadline.reject(new AttemptError("deadline-exceeded", message, { applied: "no" }));
-  }, loginWaitMaxMs);
-  return Promise.race([login, deadline.promise]).finally(() => clearTimeout(timer));
 }
 
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
@@ -201,7 +207,10 @@ class IdentifiedConnection implements ReplicaConnection {
       return await channel.call(path, body, withLogin(options, login));
     } catch (thrown) {
       if (!isLoginProblem(thrown) || !this.#logins.refused(login)) throw thrown;
-      return channel.call(path, body, withLogin(options, await this.#logins.get(async () => channel)));
+      // An idle socket does not keep the process running.
+      const waiting = setInterval(() => {}, 60_000);
+      const renewed = await this.#logins.get(async () => channel).finally(() => clearInterval(waiting));
+      return channel.call(path, body, withLogin(options, renewed));
     }
   }
 
