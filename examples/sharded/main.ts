@@ -1,35 +1,17 @@
+import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { parseArgs } from "node:util";
 import { Client } from "@rstore/client";
+import { explainListenError, httpUrl } from "./address.ts";
 import { followLabel, ownCluster } from "./kubernetes.ts";
 import { Mover } from "./mover.ts";
+import { readOptions } from "./options.ts";
 import { routes } from "./routes.ts";
 import { ShardMap } from "./shard-map.ts";
 import { ShardedKeys } from "./sharded-keys.ts";
 import { Stores } from "./stores.ts";
 
-const help = `Starts a gateway to several stores. Start as many as you like.
-
-  --map URLS        replicas of the store that has the map, separated by commas (default: those of npm start)
-  --label SELECTOR  in a pod: spread the keys over the ReplicatedStores with this label, such as shop=keys
-  --host HOST       address to listen on (default: 127.0.0.1)
-  --port PORT       default: 8000`;
-
-const { values: options } = parseArgs({
-  options: {
-    map: { type: "string", default: "http://127.0.0.1:4001,http://127.0.0.1:4002,http://127.0.0.1:4003" },
-    label: { type: "string" },
-    host: { type: "string", default: "127.0.0.1" },
-    port: { type: "string", default: "8000" },
-    help: { type: "boolean", default: false },
-  },
-});
-if (options.help) {
-  console.log(help);
-  process.exit();
-}
-
+const options = readOptions();
 const hint = setTimeout(() => console.log(`Waiting for the store at ${options.map} (npm start)`), 2_000);
 const map = await ShardMap.open(new Client({ endpoints: options.map.split(",") }).prefix("sharded/map/"));
 clearTimeout(hint);
@@ -46,13 +28,14 @@ const handle = routes(new ShardedKeys(map, stores), () => ({
 
 const server = createServer(handle);
 server.maxConnections = 1_000;
-server.once("error", ({ message }) => {
-  console.error(`${message}: choose another --port`);
+try {
+  await once(server.listen(Number(options.port), options.host), "listening");
+} catch (error) {
+  console.error(explainListenError(error as Error));
   process.exit(1);
-});
-server.listen(Number(options.port), options.host, () => {
-  console.log(`The gateway is at http://${options.host}:${(server.address() as AddressInfo).port}`);
-});
+}
+const { address, port } = server.address() as AddressInfo;
+console.log(`The gateway is at ${httpUrl(address, port)}`);
 for (const signal of ["SIGINT", "SIGTERM"]) {
   // Another gateway finishes the moves.
   process.once(signal, () => server.close(() => process.exit()));

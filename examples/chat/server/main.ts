@@ -1,39 +1,20 @@
 import type { RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { parseArgs } from "node:util";
 import { Code, ConnectError, cors, createContextValues } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Client } from "@rstore/client";
 import { ChatService } from "../gen/chat/v1/chat_pb.ts";
 import { Accounts } from "./accounts.ts";
+import { explainListenError, httpUrl } from "./address.ts";
 import { explainFailures } from "./explain-failures.ts";
 import { listen } from "./listen.ts";
 import { Messages } from "./messages.ts";
+import { readOptions } from "./options.ts";
 import { servePage } from "./page.ts";
 import { Presence } from "./presence.ts";
 import { chatService, remoteAddress } from "./service.ts";
 
-const help = `Starts a chat server. Start as many as you like.
-
-  --store URLS   replicas of the store, separated by commas (default: those of npm start)
-  --host HOST    address to listen on (default: 127.0.0.1)
-  --port PORT    default: the first free one from 8080 on
-  --url URL      how browsers reach this server, such as https://chat.example (default: http://HOST:PORT)`;
-
-const { values: options } = parseArgs({
-  options: {
-    store: { type: "string", default: "http://127.0.0.1:4001,http://127.0.0.1:4002,http://127.0.0.1:4003" },
-    host: { type: "string", default: "127.0.0.1" },
-    port: { type: "string" },
-    url: { type: "string" },
-    help: { type: "boolean", default: false },
-  },
-});
-if (options.help) {
-  console.log(help);
-  process.exit();
-}
-
+const options = readOptions();
 const client = new Client({ endpoints: options.store.split(",") });
 const store = client.prefix("chat/");
 const stopping = new AbortController();
@@ -65,13 +46,20 @@ const handle: RequestListener = (request, response) => {
 
 const ports =
   options.port === undefined ? Array.from({ length: 20 }, (_, at) => 8080 + at) : [Number(options.port)];
-const server = await listen(handle, options.host, ports).catch(({ message }: Error) => {
-  console.error(`${message}: choose another --port`);
+const server = await listen(handle, options.host, ports).catch((error: Error) => {
+  console.error(explainListenError(error));
   process.exit(1);
 });
-const url = options.url ?? `http://${options.host}:${(server.address() as AddressInfo).port}`;
+const { address, port } = server.address() as AddressInfo;
+const isOnAllAddresses = address === "0.0.0.0" || address === "::";
+const url = options.url ?? httpUrl(isOnAllAddresses ? "127.0.0.1" : options.host, port);
 const registered = presence.addServer(url, stopping.signal);
 console.log(`The chat is at ${url}`);
+if (isOnAllAddresses && options.url === undefined) {
+  console.error(
+    "Pages on other machines can't move here when their server fails: give --url, or one address as --host",
+  );
+}
 
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.once(signal, async () => {
