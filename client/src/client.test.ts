@@ -76,6 +76,17 @@ describe("operations", () => {
     expect(sizes).toEqual([3, 1]);
   });
 
+  test.each([0, Number.NaN])(
+    "a page size of %d is the default size, and keeps the limit",
+    async (pageSize) => {
+      const client = clientOf([await replica()]);
+      await client.batch(["a", "b", "c"].map((key) => ({ type: "put", key, value: key })));
+      const sizes: number[] = [];
+      for await (const page of client.rangePages({ pageSize, limit: 2 })) sizes.push(page.keyValues.length);
+      expect(sizes).toEqual([2]);
+    },
+  );
+
   test("an operation in a batch fails independently of the others", async () => {
     const client = clientOf([await replica()]);
     await client.put("taken", "x");

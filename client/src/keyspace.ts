@@ -159,9 +159,10 @@ export class Keyspace {
     let left = Number(limit ?? 0);
     if (Number.isNaN(left)) throw invalidField("limit", `must be a number, not ${nameOf(limit)}`);
     if (left === 0) left = Number.POSITIVE_INFINITY;
+    const pageKeys = Number(pageSize) || Number.POSITIVE_INFINITY;
     const cluster = new SameCluster("read");
     while (left > 0) {
-      const count = Math.min(left, Number(pageSize ?? Number.POSITIVE_INFINITY));
+      const count = Math.min(left, pageKeys);
       const page = await this.range({
         ...rest,
         key,
