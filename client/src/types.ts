@@ -306,7 +306,7 @@ export interface ScanOptions extends KeySelection {
 }
 
 export interface WatchOptions {
-  /** Ends the watch. The loop then throws the reason of the signal. */
+  /** Ends the watch. The loop then throws an error with the reason "canceled", whose `cause` is `signal.reason`. */
   readonly signal?: AbortSignal;
   /** First return the present keys as puts. Not allowed with startRevision. */
   readonly current?: boolean;
