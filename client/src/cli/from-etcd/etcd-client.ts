@@ -13,7 +13,11 @@ export interface EtcdOptions extends EtcdTlsFiles {
   readonly endpoints: string;
   /** `name:password`. */
   readonly user: string | undefined;
-  /** Deadline for the retries of the first call, and the least timeout of an attempt. */
+  /**
+   * The value of `--timeout`. It has two uses:
+   * - Until etcd has answered once, a failed call is retried for this long. Later calls are retried for `patienceMs`.
+   * - Even the last attempt of a call waits this long for its response, or `attemptMaxMs` if that is shorter.
+   */
   readonly timeoutMs: number;
 }
 
