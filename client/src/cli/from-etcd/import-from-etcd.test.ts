@@ -268,6 +268,15 @@ test("a dry run names a key that is empty without its prefix", async () => {
   expect(await run("--prefix", "app/", "--dest-prefix", "", "--dry-run")).toMatchObject({ code: 2, stderr });
 });
 
+test("with --dest-prefix, an extra key of rstore is not confused with the key of that name in etcd", async () => {
+  from.put("app/a", "1");
+  await clientOf([to]).put("app/a", "1");
+  const { code, stderr } = await run("--prefix", "app/", "--dest-prefix", "");
+  expect(code).toBe(2);
+  expect(stderr).toContain('etcd does not have the source of the key "app/a"');
+  expect(stderr).toContain("if you give a --dest-prefix that they don't use");
+});
+
 test("a dry run names values that a store with the default limit refuses", async () => {
   from.put("fits", "x".repeat(1_500_000));
   from.put("large", "x".repeat(1_600_000));

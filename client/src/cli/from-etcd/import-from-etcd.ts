@@ -9,7 +9,7 @@ import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 import { Follower, WentBackError } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
-import { keysText } from "./key-list.ts";
+import { type KeyList, keysText } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, Mirror } from "./mirror.ts";
 
@@ -197,7 +197,8 @@ class EtcdImport {
       throw new CliError(exitCodes.usage, message);
     }
     if (extra.count > 0 && !options.deleteExtra) {
-      const message = `etcd does not have ${keysText(extra)}, which rstore has: deleted in etcd after an earlier import, or written by other programs. Nothing was written. Other programs keep their keys if you import only a --prefix that they don't use; --delete-extra deletes what etcd does not have`;
+      const selection = isRenaming(options) ? "give a --dest-prefix" : "import only a --prefix";
+      const message = `${missingText(extra, options)}, which rstore has: deleted in etcd after an earlier import, or written by other programs. Nothing was written. Other programs keep their keys if you ${selection} that they don't use; --delete-extra deletes what etcd does not have`;
       throw new CliError(exitCodes.usage, message);
     }
     return keys;
@@ -309,7 +310,7 @@ class EtcdImport {
   }
 
   async #compare(revision: bigint): Promise<bigint> {
-    const { context, leases, mirror } = this.#parts;
+    const { context, options, leases, mirror } = this.#parts;
     // The comparison finds the keys of leases that were lost before it.
     leases.takeLost();
     const bar = new ProgressBar(context.io, "comparing");
@@ -325,7 +326,7 @@ class EtcdImport {
     await mirror.reorder(queues);
     if (kept.count > 0) {
       context.progress(
-        `etcd does not have ${keysText(kept)}, nor the attached lease: written to rstore by other programs, or ended in etcd after it was copied. Such a key stays until its lease expires in rstore; if no program writes to rstore yet, an import with --delete-extra deletes it`,
+        `${missingText(kept, options)}, nor the attached lease: written to rstore by other programs, or ended in etcd after it was copied. Such a key stays until its lease expires in rstore; if no program writes to rstore yet, an import with --delete-extra deletes it`,
       );
     }
     return revision;
@@ -356,6 +357,15 @@ class EtcdImport {
       ].join("\n"),
     );
   }
+}
+
+function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
+  return Buffer.compare(prefix, destination) !== 0;
+}
+
+/** The keys have their names in rstore. If the import renames keys, etcd may have unrelated keys of these names. */
+function missingText(keys: KeyList, options: FromEtcdOptions): string {
+  return `etcd does not have ${isRenaming(options) ? "the source of " : ""}${keysText(keys)}`;
 }
 
 /** A loopback address, such as that in a pod, leads to rstore only on this machine. */
