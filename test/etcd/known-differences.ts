@@ -44,6 +44,13 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "`--request-max-bytes` limits the body, and base64 is a third longer than its bytes.",
   },
   {
+    call: "JSON: the header `Grpc-Timeout`",
+    etcd: "ends the call after this time",
+    rstore: "ignores it",
+    reason:
+      "A caller can disconnect instead, as `curl --max-time` does. A waiting Lock then leaves its queue.",
+  },
+  {
     call: "JSON: a call from a web page of another origin",
     etcd: "permits all origins by default",
     rstore: "permits only those of `--allowed-origins`",

@@ -13,7 +13,8 @@ export function etcdReference(): string {
 
 Every replica serves the v3 API of etcd 3.6 on its client port, beside rstore's own and on the same keys: over gRPC and as JSON
 (\`POST /v3/…\`, or \`/v3beta/…\`), with \`GET /version\`, the metric that \`etcdctl\` reads, and the probes \`GET /health\`, \`/livez\` and \`/readyz\`
-with their parameters \`verbose\`, \`exclude\` and \`serializable\`. In JSON, keys and values are base64.
+with their parameters \`verbose\`, \`exclude\` and \`serializable\`. In JSON, keys and values are base64, and the token of a login
+goes in the header \`Authorization\` or \`Grpc-Metadata-Token\`.
 [The guide](../guide/etcd.md) says how to use it.
 \`--etcd-api false\` switches it off. Metrics and log lines name its calls by their service, such as \`etcdserverpb.KV/Range\`.
 

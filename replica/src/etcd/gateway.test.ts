@@ -99,6 +99,14 @@ it("serves the paths of etcd 3.3, too", async () => {
   expect(await post("kv/range", { key: "YmV0YQ==" })).toMatchObject({ count: "1" });
 });
 
+it("redirects a path with a double slash, which results from an address that ends with a slash", async () => {
+  const put = await fetch(`${etcd.baseUrl}//v3/kv/put`, { method: "POST", body: '{"key":"c2xhc2g="}' });
+  expect(put).toMatchObject({ status: 200, redirected: true });
+  expect(await post("kv/range", { key: "c2xhc2g=" })).toMatchObject({ count: "1" });
+  expect(await (await fetch(`${etcd.baseUrl}//readyz?verbose`)).text()).toContain("[+]");
+  expect(await fetch(`${etcd.baseUrl}//unknown`)).toMatchObject({ status: 404, redirected: false });
+});
+
 it("streams a watch as lines", async () => {
   const gone = new AbortController();
   const { body } = await fetch(`${etcd.baseUrl}/v3/watch`, {

@@ -98,7 +98,8 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
     ...createProbes(parts),
     ["/metrics", memoryAnswer],
   ]);
-  return (path, request, response) => {
+  return (givenPath, request, response) => {
+    const path = givenPath.replace(/\/{2,}/g, "/");
     const post = posts.get(path.replace(/^\/v3beta\//, "/v3/"));
     const get = gets.get(path);
     // HAProxy checks with OPTIONS by default, and etcd answers it with 200 in every state.
@@ -108,9 +109,18 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
       return true;
     }
     if (post === undefined && get === undefined) return false;
+    // An address that ends with a slash results in `//v3/…`. etcd redirects it, and `curl -L` follows.
+    if (path !== givenPath) {
+      refuseBody(request, response);
+      const location = request.url!.replace(givenPath, path);
+      sendAnswer(response, jsonAnswer(307, {}, { location }), request.method === "HEAD");
+      return true;
+    }
     const isGet = request.method === "GET" || request.method === "HEAD";
-    if (post !== undefined && request.method === "POST") post(request, response);
-    else if (get !== undefined && isGet) {
+    if (post !== undefined && request.method === "POST") {
+      unprefixToken(request);
+      post(request, response);
+    } else if (get !== undefined && isGet) {
       const query = new URLSearchParams(request.url?.split("?")[1]);
       sendAnswer(response, get(query), request.method === "HEAD");
     } else {
@@ -186,8 +196,18 @@ function* answerers(
 }
 
 /** With this prefix, a header over JSON stands for one of gRPC. */
+const metadataPrefix = "grpc-metadata-";
+
+/** Access control reads a token only from headers without the prefix. */
+function unprefixToken({ headers }: NodeRequest): void {
+  for (const name of ["token", "authorization"]) {
+    const value = headers[`${metadataPrefix}${name}`];
+    if (value !== undefined) headers[name] ??= value;
+  }
+}
+
 function needsLeader({ request }: PlainRequest): boolean {
-  return request.headers[`grpc-metadata-${needsLeaderHeader}`] === "true";
+  return request.headers[`${metadataPrefix}${needsLeaderHeader}`] === "true";
 }
 
 async function readMessage<Desc extends DescMessage>(

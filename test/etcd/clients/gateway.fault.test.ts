@@ -1,6 +1,8 @@
 import { expect, it } from "vitest";
+import { newestVersion } from "../../client/newest-version.ts";
 import { eventually } from "../../cluster/eventually.ts";
 import { clusterForTest } from "../../cluster/use-cluster.ts";
+import { EtcdApi } from "../../import/etcd-server.ts";
 import { base64, type JsonKeyValue, post, text, watch } from "./json-client.ts";
 
 const folder = { key: base64("/apisix/routes/"), range_end: base64("/apisix/routes0") };
@@ -84,4 +86,26 @@ it("a watch over JSON that needs a leader ends when its member has none", async 
   });
   for (const replica of others) await replica.kill();
   expect(await answer.text()).toContain("etcdserver: no leader");
+});
+
+it("accepts a token in a header with the prefix Grpc-Metadata-, as clients for PHP send it", async () => {
+  const cluster = await clusterForTest(1);
+  await newestVersion(cluster);
+  const { auth, url } = new EtcdApi(cluster.replica(0).clientUrl);
+  const root = { name: "root", password: "secret" };
+  await auth.userAdd(root);
+  await auth.userGrantRole({ user: "root", role: "root" });
+  await auth.authEnable({});
+  const { token } = await auth.authenticate(root);
+  const answerTo = async (path: string, headers: Record<string, string>) => {
+    const body = JSON.stringify({ key: base64("a"), ID: 1 });
+    return (await fetch(`${url}/v3/${path}`, { method: "POST", headers, body })).json();
+  };
+
+  for (const name of ["Grpc-Metadata-Token", "Grpc-Metadata-Authorization"]) {
+    expect(await answerTo("kv/range", { [name]: token })).toHaveProperty("header");
+    expect(await answerTo("lease/keepalive", { [name]: token })).toHaveProperty("result");
+    const message = "etcdserver: invalid auth token";
+    expect(await answerTo("kv/range", { [name]: "wrong" })).toMatchObject({ message });
+  }
 });
