@@ -1,6 +1,6 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
-import { invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
+import { countField, invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { deletePages } from "./delete-pages.ts";
@@ -167,7 +167,7 @@ export class Keyspace {
         ...rest,
         key,
         rangeEnd,
-        limit: Number.isFinite(count) ? count : 0,
+        limit: Number.isFinite(count) ? countField(count, count === left ? "limit" : "pageSize") : 0,
         ...(revision !== undefined && { revision }),
         // Another member may answer, which has not reached the revision of the first page yet.
         ...(reached !== undefined && { minRevision: reached }),

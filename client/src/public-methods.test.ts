@@ -43,6 +43,7 @@ const rows: readonly Row[] = [
   ["Keyspace.batch", "one operation for a list", "operations", (c) => c.batch(any(deletion.success[0]))],
   ["Keyspace.range", "null as a prefix", "prefix", (c) => c.range({ prefix: any(null) })],
   ["Keyspace.rangePages", "NaN as a limit", "limit", (c) => c.rangePages({ limit: Number.NaN }).next()],
+  ["Keyspace.rangePages", "a negative page size", "pageSize", (c) => c.rangePages({ pageSize: -1 }).next()],
   ["Keyspace.scan", "a limit", "limit", (c) => c.scan(any({ limit: 1 }))],
   ["Keyspace.txn", "a condition in the options", "compares", (c) => c.txn(deletion, any({ compares: [] }))],
   ["Keyspace.txn", "null for exists", "exists", (c) => c.txn({ compares: [{ key: "a", exists: any(null) }] })],
