@@ -63,3 +63,14 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
   expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: false });
   expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
 });
+
+test("a plan for --in-place prints a command with --in-place, and that of another disk is refused", async () => {
+  const folder = join(scratchDirectory("recover"), "data");
+  const memberId = await oneOfThree(folder);
+  const inPlace = ["recover", folder, "--in-place"];
+  expect((await rstore(undefined, inPlace)).stdout).toContain(`${folder} --in-place --confirm ${memberId}-`);
+  expect(await rstore(undefined, [...inPlace, "--confirm", "0000000000000002-1-1"])).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("the plan is for another disk"),
+  });
+});

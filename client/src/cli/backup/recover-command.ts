@@ -41,7 +41,7 @@ export async function recoverCluster(
   const folders =
     flags.inPlace === true ? await Promise.all(given.map((one) => behindLinks(resolve(io.cwd, one)))) : given;
   if (await isReplaced(context, folders, flags)) {
-    const message = `${folders[0]} has no data of the plan's member any more: nothing is changed`;
+    const message = `${folders[0]} does not belong to the plan's member, and is unchanged: it was recovered or emptied before, or the plan is for another disk`;
     if (flags.ifNeeded !== true) throw new CliError(exitCodes.notApplied, message);
     return context.print({ recovered: false }, () => message);
   }
@@ -52,7 +52,9 @@ export async function recoverCluster(
   }
   const plan = planRecovery(survivors);
   if (flags.confirm === undefined) {
-    await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors }, () => planText(plan));
+    await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors }, () =>
+      planText(plan, flags),
+    );
     return;
   }
   if (flags.confirm !== plan.id) {
@@ -139,7 +141,7 @@ export function planRecovery(survivors: readonly SurvivorReport[]): RecoveryPlan
   return { id: recoveryPlanId(chosen), chosen, survivors };
 }
 
-async function planText({ id, chosen, survivors }: RecoveryPlan): Promise<string> {
+async function planText({ id, chosen, survivors }: RecoveryPlan, { inPlace }: RecoverFlags): Promise<string> {
   const rows = survivors.map((survivor) => [
     survivor.dataDir,
     survivor.memberId,
@@ -151,12 +153,13 @@ async function planText({ id, chosen, survivors }: RecoveryPlan): Promise<string
   ]);
   const voters = new Set([...chosen.voters, ...(chosen.outgoing ?? [])]);
   const lost = [...voters].filter((voter) => !survivors.some(({ memberId }) => memberId === voter));
+  const destination = inPlace === true ? "--in-place" : "--data-dir <empty folder>";
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
     `Whatever members ${lost.join(" and ")} acknowledged after that is lost, and nobody can say what it was.`,
     "If one of their disks can be brought back, do that instead. Otherwise make sure that they never start again, and run",
-    `  $ rstore recover ${survivors.map(({ dataDir }) => dataDir).join(" ")} --data-dir <empty folder> --confirm ${id}`,
+    `  $ rstore recover ${survivors.map(({ dataDir }) => dataDir).join(" ")} ${destination} --confirm ${id}`,
   ].join("\n");
 }
