@@ -47,7 +47,7 @@ function answer(
   response.end(`${text}\n`);
 }
 
-/** Times are 0 while there is no backup, so that an alert on their age fires. */
+/** Times are 0 until an attempt succeeds, so that an alert on their age fires. */
 function metricsText({ oldestTime, newestTime, revision, problem }: FollowReport): string {
   const seconds = (time: string | undefined): number => (time === undefined ? 0 : Date.parse(time) / 1000);
   const gauge = (name: string, help: string, value: number): string =>
@@ -55,12 +55,12 @@ function metricsText({ oldestTime, newestTime, revision, problem }: FollowReport
   return [
     gauge(
       "rstore_backup_newest_timestamp_seconds",
-      "Up to when the backups have everything that was written; 0: there is none.",
+      "Up to when the backups have everything that was written; 0: no attempt of this process has succeeded.",
       seconds(newestTime),
     ),
     gauge(
       "rstore_backup_oldest_timestamp_seconds",
-      "The time of the oldest full copy; 0: there is none.",
+      "The time of the oldest full copy; 0: no attempt of this process has succeeded.",
       seconds(oldestTime),
     ),
     gauge("rstore_backup_revision", "The newest revision in the backups.", revision ?? 0),
