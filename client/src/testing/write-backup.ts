@@ -9,13 +9,14 @@ import type { BackupTarget } from "../cli/backup/targets/target.types.ts";
 export async function writeBackup(
   target: BackupTarget,
   {
+    clusterId = "00000000000000c1",
     afterRevision,
     revision,
     timeMs = revision,
-  }: { afterRevision: number; revision: number; timeMs?: number },
+  }: { clusterId?: string; afterRevision: number; revision: number; timeMs?: number },
   times: readonly (readonly [revision: number, timeMs: number])[] = [],
 ): Promise<void> {
-  const content = { clusterId: "00000000000000c1", afterRevision, revision };
+  const content = { clusterId, afterRevision, revision };
   const sink = await target.create({ ...content, timeMs });
   const header = { ...content, time: new Date(timeMs).toISOString(), clusterVersion: 3, writtenBy: "test" };
   const writer = new BackupWriter(header, { compression: "none", key: undefined }, (bytes) =>

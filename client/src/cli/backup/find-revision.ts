@@ -1,9 +1,10 @@
 import { type BackupTime, decodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
 import { openBackup } from "./open-backup.ts";
-import { expectBackupsOf } from "./plan-restore.ts";
+import { expectBackupsOf, placeOfCluster } from "./plan-restore.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
+import { withAdvice } from "./with-advice.ts";
 
 /** Before a change, the store notes its revision if its last note is older than this. */
 const SAMPLE_EVERY_MS = 10_000;
@@ -42,7 +43,8 @@ export async function findRevision(
   }
   if (reached === 0) {
     const since = `its first backup is of ${new Date(oldestMs).toISOString()}`;
-    throw new BackupError(`${target.name} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
+    const where = placeOfCluster(entries, target.name, own);
+    throw new BackupError(`${where} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
   for (;;) {
     const next = own.find(
@@ -67,12 +69,16 @@ async function revisionWithin(
   timeMs: number,
   key: Uint8Array | undefined,
 ): Promise<number | undefined> {
-  const reader = await openBackup(target, entry, key);
   const notes: BackupTime[] = [];
-  for await (const block of reader.blocks()) {
-    // Sections come before all changes.
-    if (block.type === "changes") break;
-    if (block.kind === sectionKinds.times) notes.push(...decodeTimes(block.data));
+  try {
+    const reader = await openBackup(target, entry, key);
+    for await (const block of reader.blocks()) {
+      // Sections come before all changes.
+      if (block.type === "changes") break;
+      if (block.kind === sectionKinds.times) notes.push(...decodeTimes(block.data));
+    }
+  } catch (cause) {
+    throw await withAdvice(cause, target, entry.name);
   }
   const at = notes.findLastIndex((note) => note.timeMs <= timeMs);
   const next = notes[at + 1] ?? entry;

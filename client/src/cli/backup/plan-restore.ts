@@ -78,15 +78,25 @@ export function expectBackupsOf(
   throw new BackupError(`${place} has no backup${whose}${list}`);
 }
 
+/** The name of a place in a message that is only true of one cluster's backups. */
+export function placeOfCluster(
+  entries: readonly BackupEntry[],
+  place: string,
+  own: readonly BackupEntry[],
+): string {
+  return own.length === entries.length ? place : `${place} (only cluster ${own[0]!.clusterId})`;
+}
+
 /** Chooses the backups for a revision. Throws a BackupError that names what is missing. */
 export function planRestore(entries: readonly BackupEntry[], place: string, goal: Goal = {}): RestorePlan {
   const own = expectBackupsOf(entries, place, goal.clusterId);
+  const where = placeOfCluster(entries, place, own);
   const wanted = goal.revision ?? Number.POSITIVE_INFINITY;
   const copies = own
     .filter(({ afterRevision }) => afterRevision === 0)
     .sort((a, b) => (isFurther(a, b, goal) ? -1 : 1));
   const full = copies.find(({ revision }) => revision <= wanted);
-  if (full === undefined) throw noCopy(copies, place, wanted);
+  if (full === undefined) throw noCopy(copies, where, wanted);
   const files = followFrom(full, own, goal);
   const reached = files.at(-1)!.revision;
   const later = own.find(({ afterRevision }) => afterRevision > reached);
@@ -94,7 +104,7 @@ export function planRestore(entries: readonly BackupEntry[], place: string, goal
   if (goal.revision === undefined) return { files, revision: reached, gap };
   if (reached >= goal.revision) return { files, revision: goal.revision, gap: undefined };
   throw new BackupError(
-    `${place} leads up to revision ${reached}, and ${gap ?? "nothing after it"}: revision ${wanted} can't be restored`,
+    `${where} leads up to revision ${reached}, and ${gap ?? "nothing after it"}: revision ${wanted} can't be restored`,
   );
 }
 

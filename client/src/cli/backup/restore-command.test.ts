@@ -70,3 +70,39 @@ test("a restore to a time lists the clusters if --cluster names none of them", a
   const run = await runCli(["restore", folder, "--cluster", "ab", "--time", "2026-05-04T10:00:00Z"]);
   expect(run.stderr).toMatch(/has no backup of cluster ab\. It has backups of:\n {2}[0-9a-f]{16}, last at/);
 });
+
+test("a restore to a time says how to go on without the damaged increment in which it looks for that time", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  await writeBackup(target, { afterRevision: 10, revision: 20 });
+  const { name } = planRestore(await target.list(), folder).files[1]!;
+  truncateSync(join(folder, name), 10);
+  const run = await runCli(["restore", folder, "--time", new Date(15).toISOString()]);
+  expect(run.stderr).toContain(`add --without ${name}`);
+});
+
+test.each([
+  ["--time", new Date(15).toISOString()],
+  ["--revision", "15"],
+  ["--revision", "99"],
+])(
+  "with several clusters, the error for %s %s is about the chosen one, and not the place",
+  async (...goal) => {
+    const { folder, target } = emptyTarget();
+    const restored = "00000000000000c2";
+    await writeBackup(target, { afterRevision: 0, revision: 15 });
+    await writeBackup(target, { clusterId: restored, afterRevision: 0, revision: 50 });
+    const run = await runCli(["restore", folder, "--cluster", restored, ...goal]);
+    expect(run.stderr).toContain(`${folder} (only cluster ${restored})`);
+  },
+);
+
+test("a restore whose backup is deleted meanwhile advises to run it again, since --without would be refused", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  const plan = planRestore(await target.list(), folder);
+  await target.delete(plan.files[0]!.name);
+  await expect(readPlan(target, plan, undefined).next()).rejects.toThrow(
+    /deleted .*: run the restore again$/,
+  );
+});
