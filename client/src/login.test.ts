@@ -18,9 +18,11 @@ function connectionWith(token: () => Promise<string>): ReplicaConnection {
   return connectAs({ token }, () => plain)("http://replica.example", () => {});
 }
 
+const callOptions = { timeoutMs: 1_000 } as RequestOptions;
+
 async function authorizationOf(connection: ReplicaConnection): Promise<string> {
   const channel = await connection.open();
-  return new TextDecoder().decode(await channel.call("/", new Uint8Array(0), {} as RequestOptions));
+  return new TextDecoder().decode(await channel.call("/", new Uint8Array(0), callOptions));
 }
 
 async function timeOutLogin(connection: ReplicaConnection): Promise<void> {
@@ -75,16 +77,17 @@ test("the deadline of a login does not keep a program running", async () => {
   expect(areReferenced).toEqual([false]);
 });
 
-test("a call that waits for the replacement of a refused login keeps a program running", async () => {
+test("a call waits for the replacement of a refused login until its own timeout, and keeps a program running", async () => {
   const token = vi.fn(() => new Promise<string>(() => {})).mockResolvedValueOnce("refused");
-  const timers = vi.spyOn(globalThis, "setInterval");
-  const failed = authorizationOf(connectionWith(token)).catch((error: unknown) => error);
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  const failed = vi.fn();
+  authorizationOf(connectionWith(token)).catch(failed);
   await vi.advanceTimersByTimeAsync(0);
   const areReferenced = timers.mock.results.map(({ value }) => value.hasRef());
   timers.mockRestore();
-  expect(areReferenced).toEqual([true]);
-  await vi.runAllTimersAsync();
-  expect(await failed).toMatchObject({ reason: "deadline-exceeded" });
+  expect(areReferenced).toContain(true);
+  await vi.advanceTimersByTimeAsync(callOptions.timeoutMs);
+  expect(failed.mock.calls).toMatchObject([[{ reason: "deadline-exceeded", applied: "no" }]]);
 });
 
 test("a connection that has become silent during a login still reports that it waits for the login", async () => {

@@ -2,7 +2,9 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
+import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
 import { nextRequestId } from "./request-id.ts";
+import { serverTimeoutMs } from "./server-timeout.ts";
 import type {
   Channel,
   Connect,
@@ -17,8 +19,6 @@ import type { Auth } from "./types.ts";
 /** A function that returns tokens is called again after this time, because Kubernetes replaces the mounted file. */
 const tokenMaxAgeMs = 60_000;
 const loginTimeoutMs = 5_000;
-/** Includes the application's function for the secret, which may never return. */
-const loginWaitMaxMs = 2 * loginTimeoutMs;
 
 /** Connections whose requests identify the user. */
 export function connectAs(auth: Auth, connect: Connect): Connect {
@@ -49,19 +49,11 @@ function secretField(value: unknown, field: string): Secret {
   throw invalidField(field, `must be a string or a function that returns one, not ${typeof value}`);
 }
 
-interface Login {
-  /** The value of the header `authorization`. Undefined if the store has no access control. */
-  readonly authorization: string | undefined;
-  readonly renewAtMs: number;
-}
-
-type NextLogin = Pick<PromiseWithResolvers<Login>, "promise" | "resolve">;
-
 /** The login of a client, which all its connections share. */
 class Logins {
   readonly #auth: Auth;
   #current: Login | undefined;
-  #next: NextLogin | undefined;
+  #race: LoginRace | undefined;
   /** The last login that a replica refused. */
   #refused: Login | undefined;
 
@@ -77,31 +69,17 @@ class Logins {
   }
 
   /** Calls that need a login at the same time share it. */
-  async get(channel: () => Promise<Channel>): Promise<Login> {
+  async get(connection: ReplicaConnection, channel: OpenChannel): Promise<Login> {
     const { current } = this;
     if (current !== undefined) return current;
-    this.#next ??= this.#begin(channel);
-    return this.#next.promise;
-  }
-
-  #begin(channel: () => Promise<Channel>): NextLogin {
-    const next = Promise.withResolvers<Login>();
-    const timer = setTimeout(() => {
-      const message = `the login did not end within ${loginWaitMaxMs} ms`;
-      next.reject(new AttemptError("deadline-exceeded", message, { applied: "no" }));
-    }, loginWaitMaxMs);
-    // The login may outlast its calls, and must not delay the end of the program. Browsers have no `unref`.
-    timer.unref?.();
-    this.#logIn(channel).then((login) => {
-      this.#current = login;
-      // After the deadline, calls may already wait for another login, which can be as slow.
-      this.#next?.resolve(login);
-    }, next.reject);
-    const promise = next.promise.finally(() => {
-      clearTimeout(timer);
-      this.#next = undefined;
-    });
-    return { promise, resolve: next.resolve };
+    if (this.#race === undefined || this.#race.isOver) {
+      this.#race = new LoginRace(logInWith(this.#auth), (login) => {
+        this.#current = login;
+        // After the deadline, calls may already wait for another login, which can be as slow.
+        this.#race?.resolve(login);
+      });
+    }
+    return this.#race.join(connection, channel);
   }
 
   /** Returns false if this login can't be replaced by another one. */
@@ -114,20 +92,24 @@ class Logins {
     const isSame = login !== before && login?.authorization === before?.authorization;
     return typeof this.#auth.token === "function" && !isSame;
   }
+}
 
-  async #logIn(channel: () => Promise<Channel>): Promise<Login> {
-    const auth = this.#auth;
-    if ("token" in auth) {
-      const token = await given(auth.token, "auth.token");
-      return { authorization: `Bearer ${token.trim()}`, renewAtMs: performance.now() + tokenMaxAgeMs };
-    }
-    const { AccessService, LoginRequestSchema, LoginResponseSchema } = await import(
-      "@rstore/proto/rstore/v1/access"
-    );
-    const { user } = auth;
-    const password = await given(auth.password, "auth.password");
-    const body = encode(LoginRequestSchema, create(LoginRequestSchema, { user, password }));
-    const path = `/${AccessService.typeName}/${AccessService.method.login.name}`;
+async function logInWith(auth: Auth): Promise<LogIn> {
+  if ("token" in auth) {
+    const token = await given(auth.token, "auth.token");
+    return async () => ({
+      authorization: `Bearer ${token.trim()}`,
+      renewAtMs: performance.now() + tokenMaxAgeMs,
+    });
+  }
+  const { AccessService, LoginRequestSchema, LoginResponseSchema } = await import(
+    "@rstore/proto/rstore/v1/access"
+  );
+  const { user } = auth;
+  const password = await given(auth.password, "auth.password");
+  const body = encode(LoginRequestSchema, create(LoginRequestSchema, { user, password }));
+  const path = `/${AccessService.typeName}/${AccessService.method.login.name}`;
+  return async (channel) => {
     const options = {
       timeoutMs: loginTimeoutMs,
       serverTimeoutMs: loginTimeoutMs,
@@ -144,7 +126,7 @@ class Logins {
       if (!isOff) throw error.notApplied();
       return { authorization: undefined, renewAtMs: performance.now() + tokenMaxAgeMs };
     }
-  }
+  };
 }
 
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
@@ -188,7 +170,7 @@ class IdentifiedConnection implements ReplicaConnection {
   async open(): Promise<Channel> {
     const channel = await this.#connection.open();
     this.#waitingOpens++;
-    await this.#logins.get(async () => channel).finally(() => this.#waitingOpens--);
+    await this.#logins.get(this.#connection, async () => channel).finally(() => this.#waitingOpens--);
     return this.#identified(channel);
   }
 
@@ -202,20 +184,29 @@ class IdentifiedConnection implements ReplicaConnection {
     body: Uint8Array,
     options: RequestOptions,
   ): Promise<Uint8Array> {
-    const login = await this.#logins.get(async () => channel);
+    const beganMs = performance.now();
+    const login = this.#logins.current;
     try {
-      return await channel.call(path, body, withLogin(options, login));
+      if (login !== undefined) return await channel.call(path, body, withLogin(options, login));
     } catch (thrown) {
       if (!isLoginProblem(thrown) || !this.#logins.refused(login)) throw thrown;
-      // An idle socket does not keep the process running.
-      const waiting = setInterval(() => {}, 60_000);
-      const renewed = await this.#logins.get(async () => channel).finally(() => clearInterval(waiting));
-      return channel.call(path, body, withLogin(options, renewed));
     }
+    const renewed = await this.#logIn(channel, remainderOf(options, beganMs).timeoutMs);
+    return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed));
+  }
+
+  /** Waits for a login during a call. The timer also keeps the process running, which an idle socket does not. */
+  #logIn(channel: Channel, timeoutMs: number): Promise<Login> {
+    const { promise, resolve, reject } = Promise.withResolvers<Login>();
+    const timer = setTimeout(() => {
+      reject(new AttemptError("deadline-exceeded", "the login did not end in time", { applied: "no" }));
+    }, timeoutMs);
+    this.#logins.get(this.#connection, async () => channel).then(resolve, reject);
+    return promise.finally(() => clearTimeout(timer));
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    const login = await this.#logins.get(() => this.#connection.open());
+    const login = await this.#logins.get(this.#connection, () => this.#connection.open());
     this.#streamLogin = login;
     return this.#connection.stream(path, body, withLogin(options, login));
   }
@@ -241,6 +232,12 @@ function withLogin<Options extends StreamOptions | RequestOptions>(
   { authorization }: Login,
 ): Options {
   return authorization === undefined ? options : { ...options, authorization };
+}
+
+/** The options for another request of a call that began at `beganMs`. */
+function remainderOf(options: RequestOptions, beganMs: number): RequestOptions {
+  const timeoutMs = Math.max(1, options.timeoutMs - (performance.now() - beganMs));
+  return { ...options, timeoutMs, serverTimeoutMs: serverTimeoutMs(timeoutMs) };
 }
 
 /** The login has ended, or access control was switched on. */
