@@ -49,6 +49,7 @@ const replicaAtFault: ReadonlySet<Reason> = new Set<Reason>([
   "member-removed",
   "shutting-down",
   "not-ready",
+  "no-leader",
 ]);
 
 /** gRPC codes for a request that was rejected without being processed, when the error has no detail. */

@@ -67,6 +67,10 @@ export class Endpoints {
     return [...this.#known.keys()];
   }
 
+  get areSeveral(): boolean {
+    return this.#known.size > 1;
+  }
+
   get leaderUrl(): string | undefined {
     return this.#leader?.url;
   }

@@ -1,3 +1,4 @@
+import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import type {
@@ -36,13 +37,14 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization } = options;
+    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
     const timeout = AbortSignal.timeout(Math.ceil(timeoutMs));
     const headers = {
       "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
       "x-request-id": requestId,
       ...(traceParent !== undefined && { traceparent: traceParent }),
       ...(authorization !== undefined && { authorization }),
+      ...(canFailOver && { [failoverHeader]: "true" }),
     };
     this.inflight++;
     try {

@@ -181,6 +181,7 @@ export class Lane {
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId,
         traceParent: span?.traceParent,
+        canFailOver: endpoints.areSeveral,
       });
       response = decodeBatch(bytes, batch.length);
     } catch (cause) {

@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import { ClientConnection } from "@rstore/proto/http2/client-connection";
+import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { connectSocket } from "./connect-socket.ts";
@@ -131,7 +132,7 @@ export class Session implements Channel {
   }
 
   call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization } = options;
+    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
       const beganMs = performance.now();
@@ -150,6 +151,7 @@ export class Session implements Channel {
           "x-request-id": String(requestId),
           traceparent: traceParent,
           authorization,
+          [failoverHeader]: canFailOver ? "true" : undefined,
         },
         body: Buffer.from(body.buffer, body.byteOffset, body.byteLength),
         handler: {

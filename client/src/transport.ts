@@ -9,6 +9,8 @@ export interface RequestOptions {
   readonly traceParent: string | undefined;
   /** Identifies the user. */
   readonly authorization?: string;
+  /** Whether the call goes on at another replica if this one has no leader. */
+  readonly canFailOver?: boolean;
 }
 
 export interface StreamOptions {

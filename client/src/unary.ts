@@ -90,6 +90,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId,
         traceParent: sent?.traceParent,
+        canFailOver: endpoints.areSeveral && options.only !== true,
       });
     };
     try {
@@ -104,7 +105,8 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       sent?.end(error.reason);
       throwIfCanceled(options, endpoint !== undefined);
       const failedMs = performance.now();
-      if (error.endpointFailed && endpoint !== undefined) endpoints.failed(endpoint, failedMs, failure);
+      const hasFailed = error.endpointFailed || (error.reason === "deadline-exceeded" && !options.write);
+      if (hasFailed && endpoint !== undefined) endpoints.failed(endpoint, failedMs, failure);
       endpoints.observeError(error.facts);
       const decision = decideRetry({
         write: options.write,

@@ -199,6 +199,7 @@ export class WriteSessions {
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId: nextRequestId(),
         traceParent: undefined,
+        canFailOver: endpoints.areSeveral,
       });
       const response = fromBinary(OpenSessionResponseSchema, answer);
       endpoints.succeeded(endpoint);

@@ -1,5 +1,6 @@
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
+import { AccessService } from "@rstore/proto/rstore/v1/access";
 import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
@@ -28,6 +29,9 @@ export const kvAt = (clientUrl: string): Client<typeof KvService> =>
 
 export const leaseAt = (clientUrl: string): Client<typeof LeaseService> =>
   createClient(LeaseService, transportTo(clientUrl));
+
+export const accessAt = (clientUrl: string): Client<typeof AccessService> =>
+  createClient(AccessService, transportTo(clientUrl));
 
 export const clusterAt = (clientUrl: string): Client<typeof ClusterService> =>
   createClient(ClusterService, transportTo(clientUrl));

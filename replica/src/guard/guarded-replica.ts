@@ -1,7 +1,9 @@
 import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
+import { NO_MEMBER } from "../raft/types.ts";
 import { permissionDenied, usersMissing } from "../runtime/access-errors.ts";
+import { notLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
   type AnswerState,
@@ -19,7 +21,7 @@ import {
   type WriteOptions,
   type WriteOutcome,
 } from "../runtime/replica-api.ts";
-import type { RequestContext } from "../runtime/request-context.ts";
+import { canFailOver, type RequestContext } from "../runtime/request-context.ts";
 import type { Audit } from "./audit.ts";
 import { GuardedReads, type Noted, refuse } from "./guarded-reads.ts";
 import { GuardedWatches } from "./guarded-watches.ts";
@@ -165,8 +167,13 @@ export class GuardedReplica implements ReplicaApi {
       if (operations.every(needsNoUser)) return judge(undefined);
     }
     const newest = { ...options, consistency: "linearizable", minRevision: 0n } as const;
-    // Without a leader, the rules that this member knows decide.
-    await this.#replica.read(newest, () => undefined).catch(() => {});
+    await this.#replica
+      .read(newest, () => undefined)
+      .catch(() => {
+        // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
+        const hasNoLeader = this.answerState().leaderId === NO_MEMBER;
+        if (hasNoLeader && canFailOver(requests)) throw notLeaderError(NO_MEMBER, undefined);
+      });
     return judge(await this.#identify(requests));
   }
 

@@ -2,7 +2,15 @@ import { randomBytes } from "node:crypto";
 import type { User } from "../apply/access-records.ts";
 import type { AccessState } from "../apply/access-state.ts";
 import type { Caller } from "../apply/operation.ts";
-import { accessOff, loginEnded, loginMissing, loginRefused, userUnknown } from "../runtime/access-errors.ts";
+import { NO_MEMBER } from "../raft/types.ts";
+import {
+  accessOff,
+  loginEnded,
+  loginMissing,
+  loginRefused,
+  loginTooNew,
+  userUnknown,
+} from "../runtime/access-errors.ts";
 import type { Replica } from "../runtime/replica.ts";
 import { type CallOptions, type Login, type Logins, ReplicaError } from "../runtime/replica-api.ts";
 import type { Credentials } from "../runtime/request-context.ts";
@@ -47,8 +55,19 @@ export class Identities implements Logins {
       return callerNamed(name, rules);
     }
     const known = this.#tokens.known(token, rules);
-    if (known !== undefined) return callerWith(known, rules);
-    return this.#tokens.verify(token, rules).then((verified) => callerWith(verified, this.#rules));
+    if (known !== undefined) return this.#callerWith(known);
+    return this.#tokens.verify(token, rules).then((verified) => this.#callerWith(verified));
+  }
+
+  #callerWith({ user, sinceRevision, expiresMs }: VerifiedToken): IdentifiedCaller {
+    const rules = this.#rules;
+    if (sinceRevision === undefined) {
+      return { ...callerNamed(user, rules), endsMs: expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS };
+    }
+    if (rules.user(user)?.sinceRevision === sinceRevision) return callerNamed(user, rules);
+    // With a leader, another login helps: it waits for the newest users, and a restore may have brought back older ones.
+    const isBehind = sinceRevision > rules.revision && this.#replica.answerState().leaderId === NO_MEMBER;
+    throw isBehind ? loginTooNew() : loginEnded();
   }
 
   get #rules(): AccessState {
@@ -104,14 +123,6 @@ export class Identities implements Logins {
   createTokenKey(): Uint8Array {
     return randomBytes(32);
   }
-}
-
-function callerWith({ user, sinceRevision, expiresMs }: VerifiedToken, rules: AccessState): IdentifiedCaller {
-  if (sinceRevision === undefined) {
-    return { ...callerNamed(user, rules), endsMs: expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS };
-  }
-  if (rules.user(user)?.sinceRevision !== sinceRevision) throw loginEnded();
-  return callerNamed(user, rules);
 }
 
 function callerNamed(name: string, rules: AccessState): Caller {

@@ -1,3 +1,4 @@
+import { failoverHeader } from "@rstore/proto/words/failover";
 import type { Logger } from "../log.ts";
 import type { RequestContext } from "../runtime/request-context.ts";
 import type { CallerHeaders, RequestIntake } from "../runtime/request-intake.ts";
@@ -59,5 +60,10 @@ export class RequestLog {
 
 function callerHeaders(headers: Readonly<Record<string, unknown>>, socket: CallerSocket): CallerHeaders {
   const credentials = new CallerCredentials(headers, socket);
-  return { requestId: headers[requestIdHeader], traceParent: headers.traceparent, credentials };
+  return {
+    requestId: headers[requestIdHeader],
+    traceParent: headers.traceparent,
+    failover: headers[failoverHeader],
+    credentials,
+  };
 }

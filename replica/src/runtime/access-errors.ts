@@ -13,6 +13,12 @@ export function loginEnded(): ReplicaError {
   });
 }
 
+/** The login was made at a member that has newer users than this one. */
+export function loginTooNew(): ReplicaError {
+  const message = "this member has no leader, and does not know the login yet: ask another one, or wait";
+  return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
+}
+
 /** A token of a service account was refused. Unlike `loginEnded`, it doesn't advise a login. */
 export function tokenRefused(why: string): ReplicaError {
   return new ReplicaError("unauthenticated", `the token is not accepted: ${why}`, {

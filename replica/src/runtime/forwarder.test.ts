@@ -8,7 +8,8 @@ import { limits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
 import { ReplicaError, type WriteOutcome } from "./replica-api.ts";
-import { WriteQueue } from "./write-queue.ts";
+import { RequestContext } from "./request-context.ts";
+import { expiredError, WriteQueue } from "./write-queue.ts";
 
 interface Asked {
   readonly leader: bigint;
@@ -54,8 +55,9 @@ function follower() {
     forwarder.sendWaiting(clock.nowMs());
   };
   forwarder.leaderIs(2n, 0);
-  const write = (operation: WriteOperation = anyPut()): Promise<unknown> => {
-    const outcomes = queue.add([operation], { deadlineMs: 60_000, forward: true });
+  const write = (operation: WriteOperation = anyPut(), canFailOver = false): Promise<unknown> => {
+    const requests = [Object.assign(new RequestContext("id", "", undefined), { canFailOver })];
+    const outcomes = queue.add([operation], { deadlineMs: 60_000, forward: true, requests });
     return outcomes.catch((error: unknown) => error);
   };
   return { clock, queue, asked, silent, forwarder, turn, write };
@@ -125,6 +127,21 @@ test("a write of a session is sent again if the leader did not answer", async ()
   expect(asked).toHaveLength(2);
   await asked[1]!.answer();
   expect(await written).toMatchObject([{ type: "put" }]);
+});
+
+test("a member that is cut off returns only writes that their caller may send to another member", async () => {
+  const { queue, forwarder, turn, write } = follower();
+  const sent = write(repeatable, true);
+  void write(repeatable);
+  void write(anyPut(), true);
+  turn();
+  const waiting = write(anyPut(), true);
+  void write(anyPut());
+  forwarder.expire(0, true);
+  queue.expire(0, expiredError, true);
+  expect(queue.unanswered).toBe(3);
+  expect(await sent).toMatchObject({ outcome: "unknown" });
+  expect(await waiting).toMatchObject({ outcome: "not-applied" });
 });
 
 test.each<[string, WriteOutcome]>([

@@ -9,7 +9,14 @@ import { decodeOutcomes } from "./forwarding-codec.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError, type WriteOutcome } from "./replica-api.ts";
 import { namesOf, REQUESTS_NAMED_MAX } from "./request-context.ts";
-import { mayGoElsewhere, type QueuedWrite, unknownOutcomeError, type WriteQueue } from "./write-queue.ts";
+import {
+  canBeResent,
+  cutOffError,
+  mayGoElsewhere,
+  type QueuedWrite,
+  unknownOutcomeError,
+  type WriteQueue,
+} from "./write-queue.ts";
 
 export interface ForwarderParts {
   readonly queue: WriteQueue;
@@ -117,13 +124,14 @@ export class Forwarder {
     return count;
   }
 
-  /** Fails writes whose deadline has passed. */
-  expire(nowMs: number): void {
+  /** Fails writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  expire(nowMs: number, isCutOff = false): void {
     for (const batch of this.#sent) {
       const isFormer = batch.answerByMs <= nowMs;
       for (const write of batch.writes) {
         if (isFormer) this.#failedIn(batch, write, replacedError());
         else if (write.deadlineMs <= nowMs) this.#failedIn(batch, write, lateError());
+        else if (isCutOff && canBeResent(write)) this.#failedIn(batch, write, cutOffError());
       }
     }
   }

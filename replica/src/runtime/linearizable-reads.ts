@@ -5,6 +5,7 @@ import { noMetrics, type RuntimeMetrics } from "./runtime-metrics.ts";
 
 interface WaitingRead {
   readonly deadlineMs: number;
+  readonly canFailOver: boolean;
   /** Reads the state and answers the caller. */
   readonly serve: () => void;
   readonly reject: (error: ReplicaError) => void;
@@ -47,7 +48,7 @@ export class LinearizableReads {
   }
 
   /** Calls `now` when this member may answer. */
-  add<T>(deadlineMs: number, now: () => T | Promise<T>): Promise<T> {
+  add<T>(deadlineMs: number, now: () => T | Promise<T>, canFailOver = false): Promise<T> {
     if (this.#closed !== undefined) return Promise.reject(this.#closed);
     if (this.#count >= this.#limits.readsWaitingMax) {
       return Promise.reject(
@@ -65,7 +66,7 @@ export class LinearizableReads {
           reject(error);
         }
       };
-      this.#waiting.push({ deadlineMs, serve, reject, settled: false });
+      this.#waiting.push({ deadlineMs, canFailOver, serve, reject, settled: false });
     });
   }
 
@@ -116,9 +117,11 @@ export class LinearizableReads {
     }
   }
 
-  expire(nowMs: number): void {
+  /** Fails reads whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  expire(nowMs: number, isCutOff = false): void {
     if (this.#count === 0) return;
-    const late = (read: WaitingRead): boolean => !read.settled && read.deadlineMs <= nowMs;
+    const late = (read: WaitingRead): boolean =>
+      !read.settled && (read.deadlineMs <= nowMs || (isCutOff && read.canFailOver));
     if (this.#waiting.some(late)) {
       for (const read of this.#waiting) if (late(read)) this.#settle(read, expiredError());
       this.#waiting = this.#waiting.filter((read) => !read.settled);

@@ -68,6 +68,7 @@ test("a forwarded write is in progress until it is applied on this member", asyn
     wakeLoop: () => {},
     isLeaderSilent: () => false,
     isLeader: () => false,
+    isCutOff: () => false,
     notLeaderError: () => stopping,
     awaitRevision: (revision) => {
       awaited = revision;

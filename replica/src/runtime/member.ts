@@ -28,6 +28,7 @@ import { RaftLoop, type RaftLoopEffects } from "./raft-loop.ts";
 import { raftOptions, sleepMaxTicks } from "./raft-options.ts";
 import { Readiness } from "./readiness.ts";
 import { type MemberRecord, type ReadOptions, ReplicaError } from "./replica-api.ts";
+import { canFailOver } from "./request-context.ts";
 import { RequestStages } from "./request-stages.ts";
 import { StateMachine } from "./state-machine.ts";
 import type { Waiters } from "./waiters.ts";
@@ -113,6 +114,7 @@ export class Member {
       wakeLoop: () => this.loop.schedule(),
       isLeaderSilent: () => this.node.leaderSilentTicks > limits.silentHeartbeats * options.heartbeatTicks,
       isLeader: () => this.isLeader,
+      isCutOff: () => this.#isCutOff,
       notLeaderError: () => this.notLeaderError(),
       awaitRevision: (revision, deadlineMs) => this.#wait(this.#waiters.revision, revision, deadlineMs),
     });
@@ -170,6 +172,7 @@ export class Member {
       install: (snapshot, previous) =>
         this.snapshots.install(snapshot, previous, () => this.#configurationLoaded()),
       apply: (entry) => this.#apply(entry),
+      isCutOff: () => this.#isCutOff,
       canApply: () => this.machine.canApply(),
       softStateChanged: (state) => this.#softStateChanged(state),
       turnEnded: (nowMs) => this.#turnEnded(nowMs),
@@ -202,6 +205,11 @@ export class Member {
     return this.#softState.role === "leader";
   }
 
+  /** An election usually ends sooner, so other members may have a leader that this one can't reach. */
+  get #isCutOff(): boolean {
+    return this.readiness.isLeaderlessFor(this.#parts.config.electionTimeoutMs);
+  }
+
   /** The records of all members of the configuration in force, including those that are leaving. */
   get records(): readonly MemberRecord[] {
     return this.peers.records;
@@ -218,7 +226,11 @@ export class Member {
   /** See {@link ReplicaApi.read}. */
   async read<T>(options: ReadOptions, now: () => T | Promise<T>): Promise<T> {
     if (options.consistency === "linearizable") {
-      const answer = this.reads.add(options.deadlineMs, () => this.#readFrom(options, now));
+      const answer = this.reads.add(
+        options.deadlineMs,
+        () => this.#readFrom(options, now),
+        canFailOver(options.requests),
+      );
       this.loop.schedule();
       return answer;
     }

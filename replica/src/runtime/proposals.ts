@@ -6,7 +6,13 @@ import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError } from "./replica-api.ts";
 import type { RequestStages } from "./request-stages.ts";
 import { noMetrics, type RuntimeMetrics } from "./runtime-metrics.ts";
-import { type QueuedWrite, unknownOutcomeError, type WriteQueue } from "./write-queue.ts";
+import {
+  canBeResent,
+  cutOffError,
+  type QueuedWrite,
+  unknownOutcomeError,
+  type WriteQueue,
+} from "./write-queue.ts";
 import { tracesOf } from "./write-trace.ts";
 import { needsRoom } from "./write-unrefused.ts";
 
@@ -152,12 +158,14 @@ export class Proposals {
     }
   }
 
-  /** Fails writes whose deadline has passed. */
-  expire(nowMs: number): void {
+  /** Fails writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  expire(nowMs: number, isCutOff = false): void {
     for (const proposed of this.#proposed.values()) {
       for (const write of proposed.flatMap(({ writes }) => writes)) {
-        if (!write.settled && write.deadlineMs <= nowMs)
+        if (write.settled) continue;
+        if (write.deadlineMs <= nowMs)
           this.#queue.failed(write, unknownOutcomeError("the deadline passed before it was committed"));
+        else if (isCutOff && canBeResent(write)) this.#queue.failed(write, cutOffError());
       }
     }
   }

@@ -139,6 +139,7 @@ export class LoopHarness {
         },
         appended: () => {},
         canApply: () => this.canApply,
+        isCutOff: () => false,
         softStateChanged: () => {},
         turnEnded: () => this.effectsDueMs,
         failed: (error) => void this.failures.push(error),

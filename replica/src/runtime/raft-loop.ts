@@ -25,6 +25,8 @@ export interface RaftLoopEffects {
   apply(entry: Entry): boolean;
   /** False while the changes applied in memory wait for the disk. */
   canApply(): boolean;
+  /** Whether this member has been without a leader for longer than an election takes. */
+  isCutOff(): boolean;
   softStateChanged(state: SoftState): void;
   /** Called at the end of every turn. Returns the time at which it has work again, on the clock of the loop. */
   turnEnded(nowMs: number): number;
@@ -210,7 +212,7 @@ export class RaftLoop {
   }
 
   #tick(): void {
-    const { clock, node, reads, limits } = this.#parts;
+    const { clock, node, reads, limits, effects } = this.#parts;
     const nowMs = clock.nowMs();
     const due = Math.floor((nowMs - this.#lastTickMs) / limits.tickMs);
     if (due <= 0) return;
@@ -218,7 +220,7 @@ export class RaftLoop {
     const most = slept - 1 + limits.catchUpMaxTicks;
     this.#lastTickMs = due > most ? nowMs : this.#lastTickMs + due * limits.tickMs;
     for (let i = 0; i < Math.min(due, most); i += 1) node.tick();
-    reads.expire(nowMs);
+    reads.expire(nowMs, effects.isCutOff());
   }
 
   #drainReady(): void {

@@ -20,6 +20,8 @@ export class RequestContext {
   /** Set if the request is traced on this member. */
   readonly span: Span | undefined;
   readonly credentials: Credentials | undefined;
+  /** Whether the caller tries other members if this one has no leader. */
+  canFailOver = false;
   /** The caller's trace context, which other members may use; empty if there is none. */
   readonly #traceParent: string;
   /** The times at which this member proposed and applied the write; 0 if it has not. */
@@ -39,6 +41,11 @@ export class RequestContext {
   get traceParent(): string {
     return this.span?.traceParent ?? this.#traceParent;
   }
+}
+
+/** Whether the caller of these requests tries other members if this one has no leader. */
+export function canFailOver(requests: readonly RequestContext[] | undefined): boolean {
+  return requests?.[0]?.canFailOver === true;
 }
 
 /** The ids of requests for a line of the log. */

@@ -9,6 +9,7 @@ export interface CallerHeaders {
   readonly credentials?: Credentials;
   readonly requestId: unknown;
   readonly traceParent: unknown;
+  readonly failover?: unknown;
 }
 
 interface RequestIntakeOptions {
@@ -27,13 +28,14 @@ export class RequestIntake {
   }
 
   /** Admits a request of a client. */
-  admit({ requestId, traceParent, credentials }: CallerHeaders, name: string): RequestContext {
+  admit({ requestId, traceParent, credentials, failover }: CallerHeaders, name: string): RequestContext {
     const parent = traceParent === undefined ? undefined : parseTraceParent(traceParent);
     const id = requestIdFrom(requestId) ?? parent?.traceId ?? this.#makeId();
     const sent = parent === undefined ? "" : formatTraceParent(parent);
-    if (this.#tracing === undefined) return new RequestContext(id, sent, undefined, credentials);
-    const span = this.#serve(name, sent, { "rstore.request_id": id });
-    return new RequestContext(id, sent, span, credentials);
+    const span = this.#tracing && this.#serve(name, sent, { "rstore.request_id": id });
+    const request = new RequestContext(id, sent, span, credentials);
+    request.canFailOver = failover === "true";
+    return request;
   }
 
   /** Admits a write that another member forwards. If it is not traced there, no trace is started here. */

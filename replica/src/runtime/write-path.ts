@@ -11,6 +11,7 @@ interface WritePathParts extends ForwarderParts {
   readonly disk: DiskWatch;
   readonly proposals: Proposals;
   readonly isLeader: () => boolean;
+  readonly isCutOff: () => boolean;
   readonly notLeaderError: () => ReplicaError;
 }
 
@@ -73,9 +74,10 @@ export class WritePath {
 
   #expire(nowMs: number): void {
     const { queue, proposals, notLeaderError } = this.#parts;
-    queue.expire(nowMs, () => (this.#leader === NO_MEMBER ? notLeaderError() : expiredError()));
-    proposals.expire(nowMs);
-    this.#forwarder.expire(nowMs);
+    const isCutOff = this.#parts.isCutOff();
+    queue.expire(nowMs, () => (this.#leader === NO_MEMBER ? notLeaderError() : expiredError()), isCutOff);
+    proposals.expire(nowMs, isCutOff);
+    this.#forwarder.expire(nowMs, isCutOff);
   }
 
   close(error: ReplicaError): void {

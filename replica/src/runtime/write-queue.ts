@@ -5,7 +5,7 @@ import { ENTRY_DELETE_MAX_KEYS } from "../mvcc/limits.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ENTRY_PREVIOUS_MAX_VALUES, maxPreviousValues } from "./previous-values.ts";
 import { type CallOptions, ReplicaError, type WriteOutcome } from "./replica-api.ts";
-import type { RequestContext } from "./request-context.ts";
+import { canFailOver, type RequestContext } from "./request-context.ts";
 import type { WriteTrace } from "./write-trace.ts";
 
 /** The writes of one call, from their arrival until they are answered. */
@@ -170,10 +170,11 @@ export class WriteQueue {
     this.#dropSettled();
   }
 
-  /** Fails waiting writes whose deadline has passed. They were certainly not applied. */
-  expire(nowMs: number, error: () => ReplicaError): void {
+  /** Fails waiting writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  expire(nowMs: number, error: () => ReplicaError, isCutOff = false): void {
     for (const write of this.#waiting) {
-      if (write.deadlineMs <= nowMs) this.#fail(write, write.refusal ?? error());
+      const isDue = write.deadlineMs <= nowMs || (isCutOff && canFailOver(write.requests));
+      if (isDue) this.#fail(write, write.refusal ?? error());
     }
     this.#dropSettled();
   }
@@ -246,6 +247,15 @@ export function mayGoElsewhere(
   error: ReplicaError,
 ): boolean {
   return forward && (isOfLeadership(error) || (isRepeatable && error.outcome === "unknown"));
+}
+
+/** Whether the caller of a write that may have been applied can send it to another member. */
+export function canBeResent({ isRepeatable, requests }: QueuedWrite): boolean {
+  return isRepeatable && canFailOver(requests);
+}
+
+export function cutOffError(): ReplicaError {
+  return unknownOutcomeError("this member has lost its leader");
 }
 
 function refusalOf(outcomes: readonly WriteOutcome[]): string | undefined {
