@@ -4,11 +4,11 @@ import type { MemberId, RecoveryStatus } from "../api/v1alpha1/types.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
 import { isLastOfMajority } from "./membership.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
+import { type Finding, mergeOutcomes, type Outcome, progress, trouble } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
-import { describeSlots } from "./slots.ts";
+import { describeSlots, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import { isDiskGoing, orderedSlots, recordedVoters, reportedId, type View } from "./view.ts";
 
@@ -173,8 +173,15 @@ function updateMute(view: View, mute: readonly Slot[]): readonly Step[] {
   return restarts.length === 0 ? [] : [...maybeSetTemplate(view, reason), ...restarts];
 }
 
-/** Begins the new cluster with the chosen disk, and then resets the other disks for new members. */
+/** Keeps a process on every disk that is left, since the store may have been stopped during the recovery. */
 export function planRecovery(view: View, recovery: RecoveryStatus): Outcome {
+  const count = Math.max(...recovery.disks.map(({ slot }) => slot)) + 1;
+  const steps = startSlots(view, count, "the recovery needs a process in this slot");
+  return mergeOutcomes([{ steps }, continueRecovery(view, recovery)]);
+}
+
+/** Begins the new cluster with the chosen disk, and then resets the other disks for new members. */
+function continueRecovery(view: View, recovery: RecoveryStatus): Outcome {
   const { slot: index, clusterId } = recovery;
   const slot = view.slot(index);
   const report = slot?.report;

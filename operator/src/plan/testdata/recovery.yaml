@@ -239,6 +239,21 @@ conditions:
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the recovery waits. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
 ---
+title: "recorded: the process of a store that was stopped meanwhile is started"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: silent 60, kept: false, replica: none }
+    - { says: silent 60, kept: false, replica: none }
+    - { says: silent 60, kept: false, replica: none }
+steps:
+  - "startSlot 0 # the recovery needs a process in this slot"
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "True Recovering: the disk in slot 0 is being recovered"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+---
 title: "it starts with the present template"
 given:
   spec: { replicas: 3, recover: { plan: a-2-90 } }
@@ -335,6 +350,21 @@ conditions:
   Available: "True Serving: 0 of 1 voters are alive and caught up"
   Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 0 (CrashLoop)"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
+title: "another disk that is left has no process: it is started"
+given:
+  spec: { replicas: 5, recover: { plan: a-2-99 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: d, name: store-3, slot: 3, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: e, name: store-4, slot: 4, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-99, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 99 }, { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: foreign x, restores: true }
+    - { says: silent 60, kept: false, replica: none }
+  configuration: { voters: a }
+steps:
+  - "startSlot 1 # the recovery needs a process in this slot"
+conditions:
+  Available: "True Serving: 0 of 1 voters are alive and caught up"
+  Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 1"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-0"
 ---
 title: "the store is the new cluster"
 given:
