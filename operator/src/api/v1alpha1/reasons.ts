@@ -236,7 +236,7 @@ const degraded = {
     meaning:
       "No node takes the pod. The message has the scheduler's reason, and the storage class of a claim without a volume.",
     action:
-      "Check resources, affinity, taints and where the pod's volume is: `kubectl describe pod`. If a new store has the wrong storage class, or none, see [The storage class](../guide/running.md#the-storage-class).",
+      "Check resources, affinity, taints and where the pod's volume is: `kubectl describe pod`. If a new store has the wrong storage class, or none, see [The storage class](../guide/running.md#the-storage-class). During a restore from a volume, see [Backups on a volume](../guide/running.md#backups-on-a-volume).",
   },
   PodRejected: {
     meaning:
