@@ -1,9 +1,8 @@
 import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
-import { NO_MEMBER } from "../raft/types.ts";
 import { permissionDenied, usersMissing } from "../runtime/access-errors.ts";
-import { notLeaderError } from "../runtime/membership.ts";
+import { hasLeader, noLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
   type AnswerState,
@@ -171,8 +170,7 @@ export class GuardedReplica implements ReplicaApi {
       .read(newest, () => undefined)
       .catch(() => {
         // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
-        const hasNoLeader = this.answerState().leaderId === NO_MEMBER;
-        if (hasNoLeader && canFailOver(requests)) throw notLeaderError(NO_MEMBER, undefined);
+        if (!hasLeader(this) && canFailOver(requests)) throw noLeaderError();
       });
     return judge(await this.#identify(requests));
   }

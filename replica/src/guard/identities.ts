@@ -2,7 +2,6 @@ import { randomBytes } from "node:crypto";
 import type { User } from "../apply/access-records.ts";
 import type { AccessState } from "../apply/access-state.ts";
 import type { Caller } from "../apply/operation.ts";
-import { NO_MEMBER } from "../raft/types.ts";
 import {
   accessOff,
   loginEnded,
@@ -11,6 +10,7 @@ import {
   loginTooNew,
   userUnknown,
 } from "../runtime/access-errors.ts";
+import { hasLeader } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import { type CallOptions, type Login, type Logins, ReplicaError } from "../runtime/replica-api.ts";
 import type { Credentials } from "../runtime/request-context.ts";
@@ -66,7 +66,7 @@ export class Identities implements Logins {
     }
     if (rules.user(user)?.sinceRevision === sinceRevision) return callerNamed(user, rules);
     // With a leader, another login helps: it waits for the newest users, and a restore may have brought back older ones.
-    const isBehind = sinceRevision > rules.revision && this.#replica.answerState().leaderId === NO_MEMBER;
+    const isBehind = sinceRevision > rules.revision && !hasLeader(this.#replica);
     throw isBehind ? loginTooNew() : loginEnded();
   }
 

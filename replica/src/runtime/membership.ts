@@ -2,7 +2,13 @@ import { formatId } from "@rstore/proto/words/ids";
 import { membersOf } from "../raft/confchange/configuration.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
-import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
+import {
+  type MemberKind,
+  type MemberRecord,
+  type ReplicaApi,
+  ReplicaError,
+  type TargetMember,
+} from "./replica-api.ts";
 
 export function memberKind(configuration: Configuration, id: MemberId): MemberKind {
   if (configuration.voters.includes(id)) return "voter";
@@ -77,12 +83,18 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
   }
 }
 
+export function hasLeader(replica: Pick<ReplicaApi, "answerState">): boolean {
+  return replica.answerState().leaderId !== NO_MEMBER;
+}
+
+export function noLeaderError(): ReplicaError {
+  const message = "no leader is known: a majority of the members may be down or cut off";
+  return new ReplicaError("no-leader", message, { outcome: "not-applied" });
+}
+
 /** The error for a write or a change on a member that does not lead. */
 export function notLeaderError(leader: MemberId, record: MemberRecord | undefined): ReplicaError {
-  if (leader === NO_MEMBER) {
-    const message = "no leader is known: a majority of the members may be down or cut off";
-    return new ReplicaError("no-leader", message, { outcome: "not-applied" });
-  }
+  if (leader === NO_MEMBER) return noLeaderError();
   return new ReplicaError("not-leader", `member ${formatId(leader)} is the leader: use that one`, {
     outcome: "not-applied",
     detail: {
