@@ -1,4 +1,5 @@
 import { operatorDefinitions } from "@rstore/operator/internal/metrics/definitions";
+import { backupMetrics } from "@rstore/proto/program/backup-metrics";
 import { libraryMetrics } from "@rstore/proto/program/library-metrics";
 import { replicaDefinitions } from "@rstore/replica/internal/metrics/definitions";
 
@@ -25,6 +26,12 @@ export function metricsReference(): string {
     "## Operator",
     operatorIntro,
     ...operatorDefinitions.map((group) => section(group)),
+    "## Command line",
+    "`rstore backup create --follow` serves these at the address in `--status-listen`.",
+    section({
+      title: "Backups",
+      metrics: Object.entries(backupMetrics).map(([name, help]) => ({ name, help, type: "gauge" })),
+    }),
     "## prom-client",
     "Replicas and the operator also export these metrics of the library prom-client:",
     libraryMetrics.map((name) => `- \`${name}\``).join("\n"),
@@ -33,7 +40,7 @@ export function metricsReference(): string {
 
 const intro = `# Metrics
 
-<!-- Made by \`npm run generate\` from replica/src/metrics and operator/src/metrics. -->
+<!-- Made by \`npm run generate\` from replica/src/metrics, operator/src/metrics and proto/src/program. -->
 
 Replicas and the operator answer \`GET /metrics\` in the text format of Prometheus. The port is set by \`metricsListen\`
 for replicas and by \`--listen\` for the operator. Metrics contain no keys and no values.

@@ -100,7 +100,10 @@ export class TlsAcceptor {
 export const isWithoutIssuer =
   /^(UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT_IN)/;
 
-/** Explains a code of OpenSSL. The codes for dates may refer to any certificate of the chain. */
+/**
+ * Explains a code of OpenSSL. The code does not say which certificate of the chain has expired, so the dates of the caller's
+ * own one are checked first.
+ */
 function flawText(code: string, { validFromDate, validToDate }: X509Certificate): string {
   const nowMs = Date.now();
   if (nowMs >= validToDate.getTime()) return `it expired at ${validToDate.toISOString()}`;

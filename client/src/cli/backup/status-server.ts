@@ -1,4 +1,5 @@
 import { createServer, type ServerResponse } from "node:http";
+import { backupMetrics } from "@rstore/proto/program/backup-metrics";
 import { type ListenAddress, listen } from "@rstore/proto/program/listen";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import type { FollowReport, FollowState } from "./follow-state.ts";
@@ -50,20 +51,12 @@ function answer(
 /** Times are 0 until an attempt succeeds, so that an alert on their age fires. */
 function metricsText({ oldestTime, newestTime, revision, problem }: FollowReport): string {
   const seconds = (time: string | undefined): number => (time === undefined ? 0 : Date.parse(time) / 1000);
-  const gauge = (name: string, help: string, value: number): string =>
-    `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${name} ${value}`;
+  const gauge = (name: keyof typeof backupMetrics, value: number): string =>
+    `# HELP ${name} ${backupMetrics[name]}\n# TYPE ${name} gauge\n${name} ${value}`;
   return [
-    gauge(
-      "rstore_backup_newest_timestamp_seconds",
-      "Up to when the backups have everything that was written; 0: no attempt of this process has succeeded.",
-      seconds(newestTime),
-    ),
-    gauge(
-      "rstore_backup_oldest_timestamp_seconds",
-      "The time of the oldest full copy; 0: no attempt of this process has succeeded.",
-      seconds(oldestTime),
-    ),
-    gauge("rstore_backup_revision", "The newest revision in the backups.", revision ?? 0),
-    gauge("rstore_backup_failing", "1 if the last attempt failed or hangs.", problem === undefined ? 0 : 1),
+    gauge("rstore_backup_newest_timestamp_seconds", seconds(newestTime)),
+    gauge("rstore_backup_oldest_timestamp_seconds", seconds(oldestTime)),
+    gauge("rstore_backup_revision", revision ?? 0),
+    gauge("rstore_backup_failing", problem === undefined ? 0 : 1),
   ].join("\n");
 }
