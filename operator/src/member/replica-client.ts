@@ -193,7 +193,8 @@ function connect<S extends DescService>(
 }
 
 function optionsFrom({ ca, cert, key, host }: CallerTls): ConnectionOptions {
-  const options = { ca, cert, key };
+  // NODE_TLS_REJECT_UNAUTHORIZED=0 must not switch the check off.
+  const options = { ca, cert, key, rejectUnauthorized: true };
   if (host === undefined) return options;
   const checksHost = (_host: string, presented: Parameters<typeof checkServerIdentity>[1]) =>
     checkServerIdentity(host, presented);

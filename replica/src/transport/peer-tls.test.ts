@@ -1,5 +1,15 @@
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from "vitest";
 import { ReplicaEvents } from "../events.ts";
 import { openPeerTls, type PeerTls } from "../tls/peer-tls.ts";
 import { appendEntries, connect, join, type TestMember, TestNetwork, until } from "./transport-harness.ts";
@@ -119,6 +129,9 @@ describe("members that require TLS", () => {
     ["an expired certificate", { issue: { endsMs: Date.now() - 1_000 } }, /expired/],
     ["a certificate for another host", { issue: { hosts: ["b.example"] } }, /altnames|Host/],
   ])("send nothing to a member with %s", async (name, certified, reason) => {
+    // People set this for other servers, such as a collector of traces.
+    vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
+    onTestFinished(() => void vi.unstubAllEnvs());
     const by = name === "a foreign certificate" ? foreign : authority;
     const [one, two] = [
       await member(1n, { mode: "required" }),

@@ -15,6 +15,8 @@ export function dialTls(certificate: ServerCertificate): DialSocket {
       ...place,
       ...(isIP(place.host) === 0 && { servername: place.host }),
       secureContext,
+      // NODE_TLS_REJECT_UNAUTHORIZED=0 must not switch the check off.
+      rejectUnauthorized: true,
       ALPNProtocols: ["h2"],
       checkServerIdentity: (_host, presented) => {
         const problems = hosts.map((host) => checkServerIdentity(host, presented));
