@@ -2,7 +2,7 @@
  * Writes the chart's dashboards and rules from their source. With --check it writes nothing, and ends with 1 when
  * a file is not as it should be.
  */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { buildDashboard } from "../monitoring/dashboards/build-dashboard.ts";
@@ -52,16 +52,8 @@ function linePerPanel(part: object): string {
 
 function leftOver(): string[] {
   return ["rules", "dashboards"]
-    .flatMap((folder) => list(folder).map((name) => `${folder}/${name}`))
+    .flatMap((folder) => globSync(`${folder}/*`, { cwd: chart }))
     .filter((name) => files[name] === undefined);
-}
-
-function list(folder: string): string[] {
-  try {
-    return readdirSync(new URL(`${folder}/`, chart));
-  } catch {
-    return [];
-  }
 }
 
 function read(path: string): string | undefined {

@@ -1,5 +1,5 @@
 import { realpathSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { devNull, tmpdir } from "node:os";
 import type { TestUserConfig } from "vitest/config";
 import { NameFilterCheck } from "./name-filter.ts";
 
@@ -45,8 +45,8 @@ function checkNumber(name: string, value: string | undefined): void {
 
 /** Whether tests and their processes may see a variable of the developer's shell. */
 export function isPassedToTests(name: string): boolean {
-  // This variable makes Node.js and the compiler put colours into the output that tests compare.
-  if (name === "FORCE_COLOR") return false;
+  // The first puts colours into the output that tests compare. The second makes clients accept every certificate.
+  if (name === "FORCE_COLOR" || name === "NODE_TLS_REJECT_UNAUTHORIZED") return false;
   return !programVariable.test(name) || testVariable.test(name);
 }
 
@@ -62,6 +62,9 @@ export function prepareTests(): void {
     if (isPassedToTests(name)) checkNumber(name, value);
     else delete process.env[name];
   }
+  // The S3 library and curl would read the developer's files, which may have keys, another endpoint or another output.
+  process.env.AWS_CONFIG_FILE = process.env.AWS_SHARED_CREDENTIALS_FILE = devNull;
+  process.env.CURL_HOME = import.meta.dirname;
   // Programs print the real path of their folder, and tests compare it with the path that they gave.
   process.env.TMPDIR = realpathSync(tmpdir());
   // curl and gRPC would call a proxy for the tests' replicas. Tests that install packages may need the proxy.

@@ -19,8 +19,8 @@ describe("the variables of a developer's shell", () => {
     expect([...ofReplica, ...ofOthers].filter(isPassedToTests)).toEqual([]);
   });
 
-  it("don't reach tests if they force colours", () => {
-    expect(isPassedToTests("FORCE_COLOR")).toBe(false);
+  it("don't reach tests if they force colours or switch off the check of certificates", () => {
+    expect(["FORCE_COLOR", "NODE_TLS_REJECT_UNAUTHORIZED"].filter(isPassedToTests)).toEqual([]);
   });
 
   it.each([

@@ -99,5 +99,5 @@ export function readRepositoryFile(path: string): string {
 }
 
 export function listRepositoryFolder(path: string): string[] {
-  return readdirSync(join(repositoryRoot, path));
+  return readdirSync(join(repositoryRoot, path)).filter((name) => !name.startsWith("."));
 }

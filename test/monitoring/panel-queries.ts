@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
 
 const folder = new URL("../../charts/rstore/dashboards/", import.meta.url);
 
@@ -25,7 +25,7 @@ export interface Dashboard {
 
 /** The dashboards of the chart. */
 export function shippedDashboards(): readonly Dashboard[] {
-  return readdirSync(folder).map(
+  return globSync("*.json", { cwd: folder }).map(
     (name) => JSON.parse(readFileSync(new URL(name, folder), "utf8")) as Dashboard,
   );
 }

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type Document, parseAllDocuments } from "yaml";
@@ -19,7 +19,7 @@ const healthy =
   /^(True Serving: (\d) of \2 voters are alive and caught up|False Settled: .*|False FullStrength: [^;]*)$/;
 const isUpdate = process.env.UPDATE_PLANS === "1";
 
-for (const name of readdirSync(folder).sort()) {
+for (const name of globSync("*.yaml", { cwd: folder }).sort()) {
   const path = join(folder, name);
   const documents = parseGolden(readFileSync(path, "utf8"));
   const cases = documents.map((document) => {

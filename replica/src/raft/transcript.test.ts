@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { TranscriptScript } from "./transcript-script.ts";
@@ -10,7 +10,7 @@ import { TranscriptScript } from "./transcript-script.ts";
 const folder = join(import.meta.dirname, "testdata");
 const isUpdate = process.env.UPDATE_TRANSCRIPTS === "1";
 
-for (const name of readdirSync(folder).sort()) {
+for (const name of globSync("*.txt", { cwd: folder }).sort()) {
   test(`transcript ${name}`, () => {
     const path = join(folder, name);
     const golden = readFileSync(path, "utf8");
