@@ -11,11 +11,11 @@ export async function* followChanges(
   api: Pick<ReplicaApi, "watch">,
   range: KeyRange,
   from: bigint,
-  { signal, callOptions }: LongContext,
+  { signal, callOptions, needsLeader }: LongContext,
 ): AsyncGenerator<WatchEvent> {
   signal.throwIfAborted();
   const targets = [{ id: 0, range, start: Number(from), previous: false, puts: true, deletes: true }];
-  const stream = await api.watch({ targets, progressIntervalMs: undefined }, callOptions());
+  const stream = await api.watch({ targets, progressIntervalMs: undefined, needsLeader }, callOptions());
   const close = (): void => stream.close();
   signal.addEventListener("abort", close);
   try {

@@ -110,7 +110,9 @@ export class Turns {
 
   /** Also returns if the history from `from` on is compacted. */
   async #waitForDeletion(key: Uint8Array, from: bigint, context: LongContext): Promise<void> {
-    for await (const event of followChanges(this.#parts.api, { start: key, end: undefined }, from, context)) {
+    // As in etcd, the caller waits also without a leader. After an error its key would stay in the queue.
+    const patient = { ...context, needsLeader: false };
+    for await (const event of followChanges(this.#parts.api, { start: key, end: undefined }, from, patient)) {
       if (isDeletion(event)) return;
     }
   }

@@ -76,16 +76,22 @@ it("a gateway like APISIX follows its configuration over JSON when the member th
   expect(await post(clientUrl, "kv/txn", create)).not.toHaveProperty("succeeded");
 });
 
-it("a watch over JSON that needs a leader ends when its member has none", async () => {
-  const { replicas } = await clusterForTest(3);
-  const [watched, ...others] = replicas;
-  const answer = await fetch(`${watched!.clientUrl}/v3/watch`, {
-    method: "POST",
-    headers: { "grpc-metadata-hasleader": "true" },
-    body: JSON.stringify({ create_request: folder }),
-  });
+it("a watch and an observer over JSON that need a leader end when their member has none", async () => {
+  const cluster = await clusterForTest(3);
+  await newestVersion(cluster);
+  const [watched, ...others] = cluster.replicas;
+  const open = (path: string, request: object): Promise<Response> =>
+    fetch(`${watched!.clientUrl}/v3/${path}`, {
+      method: "POST",
+      headers: { "grpc-metadata-hasleader": "true" },
+      body: JSON.stringify(request),
+      signal: AbortSignal.timeout(30_000),
+    });
+  const election = { name: base64("election") };
+  await post(watched!.clientUrl, "election/campaign", election);
+  const answers = [await open("watch", { create_request: folder }), await open("election/observe", election)];
   for (const replica of others) await replica.kill();
-  expect(await answer.text()).toContain("etcdserver: no leader");
+  for (const answer of answers) expect(await answer.text()).toContain("etcdserver: no leader");
 });
 
 it("accepts a token in a header with the prefix Grpc-Metadata-, as clients for PHP send it", async () => {
