@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { loginTooNew } from "../runtime/access-errors.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { answerWatches } from "./watch-calls.ts";
@@ -69,4 +70,25 @@ it("sends earlier events some time after the response, because clients lose what
   expect(isSent).toBe(false);
   await vi.advanceTimersByTimeAsync(100);
   expect(await events).toMatchObject({ created: false, header: { revision: 5n } });
+});
+
+it("a member that does not know the login yet ends the stream, because clients retry a stream but not a cancelled watch", async () => {
+  const next = Promise.withResolvers<unknown>();
+  const stream = {
+    add() {
+      throw loginTooNew();
+    },
+    insert: (note: unknown) => next.resolve({ type: "note", note }),
+    next: () => next.promise,
+    close: () => next.resolve(undefined),
+  };
+  const state = { clusterId: 1n, memberId: 1n, revision: 9, term: 1n };
+  const parts = { api: { watch: async () => stream, answerState: () => state } } as unknown as EtcdParts;
+  async function* requests() {
+    const value = { key: Buffer.from("a") };
+    yield create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } });
+  }
+  const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => ({}) };
+  const responses = answerWatches(parts, requests(), context as never);
+  await expect(responses.next()).rejects.toMatchObject({ reason: "not-ready" });
 });

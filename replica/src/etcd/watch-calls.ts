@@ -177,7 +177,8 @@ class WatchSession {
         progress: request.progressNotify,
       });
     } catch (thrown) {
-      if (!(thrown instanceof ReplicaError)) throw thrown;
+      // Clients give up a cancelled watch. After a failed stream they try another member, which may be ready.
+      if (!(thrown instanceof ReplicaError) || thrown.reason === "not-ready") throw thrown;
       this.#refuse(cancelReasonOf(thrown));
       return;
     }
