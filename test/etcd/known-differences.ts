@@ -185,6 +185,18 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "The texts are the same.",
   },
   {
+    call: "LeaseLeases at a member without a leader",
+    etcd: "lists the leases that the member knows",
+    rstore: "`request timed out`. With only this endpoint, `etcdctl lease list` retries for 8 minutes",
+    reason: "The list could have leases that have ended, and lack new ones.",
+  },
+  {
+    call: "LeaseKeepAlive, Lock, Campaign, Observe with `WithRequireLeader`, at a member without a leader",
+    etcd: "refuses a new call at once, and ends a stream of renewals after three election timeouts",
+    rstore: "the call, or the next renewal, fails after `--request-timeout-ms`",
+    reason: "An election usually ends sooner, and the caller then keeps its session.",
+  },
+  {
     call: "Proclaim without the lease of the leader",
     etcd: "attaches the key to a new lease of 60 s",
     rstore: "the key keeps its lease",
