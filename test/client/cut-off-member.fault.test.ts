@@ -54,6 +54,12 @@ describe("while clients still reach a member that is cut off from the others", (
     for (const client of newClients()) expect((await client.listMembers()).members).toHaveLength(3);
   });
 
+  it("a read that needs a newer revision goes on at another member", async () => {
+    const { revision } = await cluster().client(patient).put("newer", "1");
+    const read = { prefix: "newer", consistency: "serializable", minRevision: revision } as const;
+    for (const client of newClients()) expect((await client.range(read)).keyValues).toHaveLength(1);
+  });
+
   it("the write of a caller that knows no other member waits until its deadline", async () => {
     const waiting = kvAt(cutOff.clientUrl).put({ key: Buffer.from("waited") }, patient);
     const bounced = { ...patient, headers: { "rstore-failover": "true" } };

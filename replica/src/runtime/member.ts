@@ -238,11 +238,14 @@ export class Member {
   }
 
   /** Reads once this member has applied the revision that the caller requires. */
-  async #readFrom<T>({ minRevision, deadlineMs }: ReadOptions, now: () => T | Promise<T>): Promise<T> {
+  async #readFrom<T>(options: ReadOptions, now: () => T | Promise<T>): Promise<T> {
+    const { minRevision, deadlineMs } = options;
     if (minRevision === 0n || this.machine.store.revision >= minRevision) return now();
+    const failsOver = canFailOver(options.requests);
     // With its answer to a read index, the leader also sends this member the commit index.
-    if (!this.isLeader) this.reads.add(deadlineMs, () => {}).catch(() => {});
-    if (await this.#wait(this.#waiters.revision, minRevision, deadlineMs)) return now();
+    if (!this.isLeader) this.reads.add(deadlineMs, () => {}, failsOver).catch(() => {});
+    const isFutile = (): boolean => failsOver && this.#isCutOff;
+    if (await this.#wait(this.#waiters.revision, minRevision, deadlineMs, isFutile)) return now();
     throw new ReplicaError(
       "deadline-exceeded",
       `revision ${minRevision} did not arrive at this member in time; it has ${this.machine.store.revision}`,
@@ -264,8 +267,8 @@ export class Member {
   }
 
   /** The loop checks deadlines only while it knows that a caller waits. */
-  #wait<T>(waiters: Waiters<T>, value: T, deadlineMs: number): Promise<boolean> {
-    const met = waiters.wait(value, deadlineMs);
+  #wait<T>(waiters: Waiters<T>, value: T, deadlineMs: number, isFutile?: () => boolean): Promise<boolean> {
+    const met = waiters.wait(value, deadlineMs, isFutile);
     this.loop.schedule();
     return met;
   }

@@ -1,7 +1,13 @@
+interface Waiter<T> {
+  readonly value: T;
+  readonly deadlineMs: number;
+  readonly isFutile: (() => boolean) | undefined;
+  readonly resolve: (met: boolean) => void;
+}
+
 /** Callers that wait for a condition until their deadline. */
 export class Waiters<T> {
-  #waiting: { readonly value: T; readonly deadlineMs: number; readonly resolve: (met: boolean) => void }[] =
-    [];
+  #waiting: Waiter<T>[] = [];
   readonly #isMet: (value: T) => boolean;
   #closed = false;
 
@@ -13,20 +19,20 @@ export class Waiters<T> {
     return this.#waiting.length;
   }
 
-  /** Returns true when the condition is met, or false if the deadline passes first. */
-  wait(value: T, deadlineMs: number): Promise<boolean> {
+  /** Returns true when the condition is met, or false if the deadline passes or `isFutile` holds first. */
+  wait(value: T, deadlineMs: number, isFutile?: () => boolean): Promise<boolean> {
     if (this.#isMet(value)) return Promise.resolve(true);
     if (this.#closed) return Promise.resolve(false);
     return new Promise((resolve) => {
-      this.#waiting.push({ value, deadlineMs, resolve });
+      this.#waiting.push({ value, deadlineMs, isFutile, resolve });
     });
   }
 
   check(nowMs: number): void {
     if (this.#waiting.length === 0) return;
-    this.#waiting = this.#waiting.filter(({ value, deadlineMs, resolve }) => {
+    this.#waiting = this.#waiting.filter(({ value, deadlineMs, isFutile, resolve }) => {
       const met = this.#isMet(value);
-      if (!met && deadlineMs > nowMs) return true;
+      if (!met && deadlineMs > nowMs && isFutile?.() !== true) return true;
       resolve(met);
       return false;
     });
