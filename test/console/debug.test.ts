@@ -67,7 +67,7 @@ describe("rstore debug", () => {
     await writeSecrets(cluster());
     const archive = join(cluster().directory, "all.tar.gz");
     const { code, stderr } = await rstoreDebug(cluster(), "--file", archive);
-    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("knows 3 members") });
+    expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("found 3 members") });
     expect(statSync(archive).mode & 0o777).toBe(0o600);
     const files = await unpack(cluster(), archive);
     const expected = cluster().replicas.flatMap(({ name }) =>

@@ -1,4 +1,5 @@
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import { describe, expect, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { replica } from "../testing/client-harness.ts";
@@ -37,6 +38,42 @@ test("an endpoint that is another address of a member is not shown as a further 
   const alias = await replicaOf(0xc1n, member.url);
   const run = await runCli(["--endpoints", `${member.url},${alias.url}`, "-o", "json", "status"]);
   expect(JSON.parse(run.stdout)).toMatchObject([{ endpoint: member.url }]);
+});
+
+test.each(["status", "hash"])(
+  "%s shows the member that has replaced a member that is cut off",
+  async (command) => {
+    const [cutOff, added] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
+    const other = await replicaOf(0xc1n, added.url);
+    const members = [cutOff, other].map(({ url }, index) => ({ id: BigInt(index + 1), clientUrl: url }));
+    cutOff.hooks.cluster = { listMembers: () => ({ header: { ...cutOff.header(), leaderId: 0n }, members }) };
+    const { stdout } = await runCli(["--endpoints", cutOff.url, command]);
+    expect(stdout).toContain(added.url);
+    expect(stdout).not.toContain(cutOff.url);
+  },
+);
+
+test("hash names a blank replica without waiting for it, and compares the others at one revision", async () => {
+  const [member, blank] = [await replicaOf(0xc1n), await replicaOf(0n)];
+  member.hooks.maintenance!.status = () => ({ header: { ...member.header(), revision: 9n } });
+  blank.hooks.maintenance!.status = () => ({ header: {}, role: Role.UNINITIALIZED });
+  const run = await runCli(["--endpoints", `${member.url},${blank.url}`, "-o", "json", "hash", "--only"]);
+  expect(run).toMatchObject({
+    code: 6,
+    stderr: expect.stringContaining(`${blank.url}: the replica is blank`),
+  });
+  expect(JSON.parse(run.stdout)).toMatchObject({ equal: false, revision: 9 });
+});
+
+test("hash says which newer changes it has not compared if a member has no leader", async () => {
+  const [member, cutOff] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
+  member.hooks.maintenance!.status = () => ({ header: { ...member.header(), revision: 9n } });
+  cutOff.hooks.maintenance!.status = () => ({ header: { ...cutOff.header(), revision: 2n, leaderId: 0n } });
+  const run = await runCli(["--endpoints", `${member.url},${cutOff.url}`, "hash", "--only"]);
+  expect(run).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("after revision 2 were not compared"),
+  });
 });
 
 test.each(["health", "status --only", "hash --only"])("%s fails if --endpoints is empty", async (command) => {

@@ -7,6 +7,7 @@ import { version } from "../version.ts";
 import { example } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
+import { knownMembers } from "./known-members.ts";
 import { bytesText, table } from "./output.ts";
 import { plural } from "./plural.ts";
 import { typedCommand } from "./typed-commands.ts";
@@ -110,9 +111,7 @@ async function allEndpoints(context: CommandContext, given: boolean): Promise<st
   if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
   if (given) return context.endpoints;
   try {
-    const { header, members } = await context.withClient((client) =>
-      client.listMembers({ consistency: "serializable" }),
-    );
+    const { header, members } = await context.withClient(knownMembers);
     const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl)).filter((url) => url !== "");
     if (urls.length === 0) return context.endpoints;
     // A member and the one that replaces it on the same host share a URL until the change ends.
@@ -342,7 +341,7 @@ function addHash(program: Command, io: CliIo): void {
       const endpoints = await allEndpoints(context, flags.only === true);
       // The result needs every member, so a slow one has the whole timeout.
       const statuses = await Promise.all(
-        endpoints.map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }))),
+        endpoints.map((endpoint) => askOne(context, endpoint, (client) => memberStatus(client, endpoint))),
       );
       const revision = lowestRevision(statuses);
       const isDefault = command.getOptionValueSourceWithGlobals("timeout") === "default";
@@ -363,6 +362,11 @@ function addHash(program: Command, io: CliIo): void {
         if (error !== undefined) context.progress(`${endpoint}: ${error.message}`);
       }
       if (split !== undefined) throw new CliError(exitCodes.error, split);
+      if (statuses.some(({ result }) => result !== undefined && result.header.revision > revision)) {
+        for (const { endpoint } of statuses.filter(({ result }) => result?.header.leaderId === 0n)) {
+          context.progress(`${endpoint} has no leader: changes after revision ${revision} were not compared`);
+        }
+      }
       if (all.some(({ error }) => error !== undefined)) {
         throw new CliError(exitCodes.unavailable, "not every member answered");
       }
@@ -372,6 +376,13 @@ function addHash(program: Command, io: CliIo): void {
         throw new CliError(exitCodes.error, message);
       }
     });
+}
+
+/** A blank replica has no revision, and would refuse the hash until the deadline. */
+async function memberStatus(client: Client, endpoint: string): Promise<ReplicaStatus> {
+  const status = await client.status({ endpoint });
+  if (status.role !== "uninitialized") return status;
+  throw new RstoreError("not-initialized", "the replica is blank, and has no data to compare");
 }
 
 /** The highest revision that every reachable member has applied. */

@@ -3,6 +3,7 @@ import { Client } from "../../client.ts";
 import { diagnose } from "../../diagnose.ts";
 import type { Member, MemberList, TlsOptions } from "../../types.ts";
 import type { Identity } from "../context.ts";
+import { knownMembers } from "../known-members.ts";
 import { json } from "../output.ts";
 import { plural } from "../plural.ts";
 import type { ArchivedFile } from "./make-archive.ts";
@@ -92,12 +93,10 @@ async function findMembers(
   const problems: string[] = [];
   for (const endpoint of endpoints) {
     try {
-      const list = await withClient(endpoint, options, (client) =>
-        client.listMembers({ consistency: "serializable" }),
-      );
+      const list = await withClient(endpoint, options, knownMembers);
       if (list.members.length > 0) {
         const { length } = list.members;
-        progress(`${endpoint} knows ${length} ${plural(length, "member")}`);
+        progress(`found ${length} ${plural(length, "member")} through ${endpoint}`);
         return { list };
       }
       problems.push(`${endpoint} knows no members`);

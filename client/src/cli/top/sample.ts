@@ -2,6 +2,7 @@ import { Client } from "../../client.ts";
 import { diagnose } from "../../diagnose.ts";
 import type { Member, ReplicaStatus, TlsOptions } from "../../types.ts";
 import type { Identity } from "../context.ts";
+import { knownMembers } from "../known-members.ts";
 import { countersFrom, type ReplicaCounters } from "./replica-counters.ts";
 
 /** The state of one replica at one moment. */
@@ -48,7 +49,7 @@ export class Sampler {
   /** Rejects if no endpoint returns the members. */
   async findMembers(): Promise<void> {
     const client = this.#client(this.#endpoints.join());
-    const { members } = await client.listMembers({ consistency: "serializable" });
+    const { members } = await knownMembers(client);
     const known = members
       .map((member) => ({ ...member, clientUrl: this.#memberUrl(member.clientUrl) }))
       .filter(({ clientUrl }) => clientUrl !== "");
