@@ -44,6 +44,8 @@ interface EndpointResult<T> {
   readonly endpoint: string;
   readonly result?: T;
   readonly error?: RstoreError;
+  /** The result says nothing about the password. */
+  readonly withoutUser?: boolean;
 }
 
 /**
@@ -58,6 +60,19 @@ async function askOne<T>(
 ): Promise<EndpointResult<T>> {
   const options = { endpoints: [endpoint], timeoutMs };
   return resultOf(endpoint, () => context.withClient(call, options));
+}
+
+/** A member without a leader can't check a password that it does not know. Its status needs no user. */
+async function askStatus(
+  context: CommandContext,
+  endpoint: string,
+  timeoutMs: number,
+): Promise<EndpointResult<ReplicaStatus>> {
+  const call = (client: Client) => client.status({ endpoint });
+  const asked = await askOne(context, endpoint, call, timeoutMs);
+  if (asked.error?.reason !== "deadline-exceeded" || !asked.error.message.includes("login")) return asked;
+  const options = { endpoints: [endpoint], timeoutMs, withoutUser: true };
+  return { ...(await resultOf(endpoint, () => context.withClient(call, options))), withoutUser: true };
 }
 
 async function resultOf<T>(endpoint: string, call: () => Promise<T>): Promise<EndpointResult<T>> {
@@ -76,7 +91,8 @@ function isRefusedCaller(error: RstoreError | undefined): boolean {
 /** A wrong password or an unusable token is no fault of the members, and must not look like an outage. */
 function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): void {
   const refused = all.find(({ error }) => isRefusedCaller(error));
-  if (refused !== undefined && all.every(({ result }) => result === undefined)) throw refused.error;
+  const isAccepted = all.some(({ result, withoutUser }) => result !== undefined && withoutUser !== true);
+  if (refused !== undefined && !isAccepted) throw refused.error;
 }
 
 /** After one replica has answered, the others get only this much time. */
@@ -93,7 +109,7 @@ async function eachStatus(
     for (;;) {
       const leftMs = Math.max(1, deadlineMs - performance.now());
       const timeoutMs = Math.min(leftMs, silentMemberMs);
-      const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
+      const asked = await askStatus(context, endpoint, timeoutMs);
       answered ||= asked.result !== undefined;
       const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
       if (answered || isOver) return asked;
@@ -320,8 +336,8 @@ async function askHealth(context: CommandContext, endpoint: string, write: boole
   const { probe } = await import("./probe.ts");
   const probed = await resultOf(endpoint, () => probe(context, endpoint, write));
   if (probed.error?.reason === "unavailable") return probed;
-  const timeoutMs = probed.error === undefined ? undefined : silentMemberMs;
-  const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
+  const timeoutMs = probed.error === undefined ? context.options.timeout : silentMemberMs;
+  const asked = await askStatus(context, endpoint, timeoutMs);
   const { result, error = asked.error } = probed;
   const status = asked.result;
   return { endpoint, ...(result && { result }), ...(error && { error }), ...(status && { status }) };

@@ -176,10 +176,12 @@ export class CommandContext {
       isLong = false,
       /** Also uses members that the endpoints name. */
       discover = false,
+      withoutUser = false,
     } = {},
   ): Promise<T> {
     if (endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
-    const identity = await this.identity();
+    const { auth, ...anonymous } = await this.identity();
+    const identity = { ...anonymous, ...(auth !== undefined && !withoutUser && { auth }) };
     const { Client } = await import("../client.ts");
     const options = { endpoints, timeoutMs, discover: discover || isLong, exactlyOnce: isLong };
     const client = new Client({ ...options, ...identity });

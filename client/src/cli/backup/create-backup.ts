@@ -5,6 +5,7 @@ import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
 import { type BackupPart, readBackup } from "../../read-backup.ts";
 import { version } from "../../version.ts";
+import { staleNote } from "../stale-note.ts";
 import { BackupError } from "./backup-error.ts";
 import { BackupWriter, type WriterOptions } from "./format/backup-writer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -66,14 +67,20 @@ export async function createBackup(
 }
 
 /** Reads the data of a backup from the cluster. */
-export function readParts(client: Client, options: CreateOptions): AsyncGenerator<BackupPart> {
+export async function* readParts(client: Client, options: CreateOptions): AsyncGenerator<BackupPart> {
   const { after, serializable, timeoutMs, signal } = options;
   const request = {
     afterRevision: BigInt(after?.revision ?? 0),
     clusterId: after === undefined ? 0n : BigInt(`0x${after.clusterId}`),
     consistency: serializable ? Consistency.SERIALIZABLE : Consistency.LINEARIZABLE,
   };
-  return readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal });
+  try {
+    yield* readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal });
+  } catch (error) {
+    if (!serializable || !(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
+    const message = `the answering member is behind the last backup, which has revision ${request.afterRevision}: if a majority is up, leave out --serializable`;
+    throw new RstoreError(error.reason, message, { cause: error });
+  }
 }
 
 /** Undefined if the parts end before the last one. Nothing is left in the target then. */
@@ -88,6 +95,9 @@ export async function writeBackup(
       switch (part.case) {
         case "begin":
           if (backup !== undefined) options.say("the replica failed: another one answers from the start");
+          if (options.serializable && part.value.header?.leaderId === 0n) {
+            options.say(staleNote(part.value.header.memberId, part.value.revision));
+          }
           await backup?.sink.abort();
           backup = await openBackup(target, part.value, options);
           break;

@@ -3,9 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
+import { wireError } from "../../testing/fake-replica.ts";
 
 async function* readBackup({ afterRevision }: ReadBackupRequest) {
   const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 50n, timeMs: BigInt(Date.now()) };
@@ -31,6 +33,33 @@ test("after a change of the encryption key, the next backup is a full copy", asy
   expect(afterRevision).toBe(0);
   expect(stderr).toContain("is encrypted with another key: no increment can follow it");
   expect(await backUp("2")).toMatchObject({ afterRevision: 50, stderr: "" });
+});
+
+test("a serializable backup of a member without a leader says that it may be old", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-old-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { url } = await replica({ readBackup });
+  expect(await runCli(["--endpoints", url, "backup", "create", folder, "--serializable"])).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("has no leader"),
+  });
+});
+
+test("a serializable increment at a member that is behind the last backup blames that member", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-old-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const member = await replica({
+    async *readBackup(request) {
+      if (request.afterRevision > 0n) throw wireError(Reason.FUTURE_REVISION, Outcome.NOT_APPLIED);
+      yield* readBackup(request);
+    },
+  });
+  const argv = ["--endpoints", member.url, "backup", "create", folder, "--serializable", "--incremental"];
+  await runCli(argv);
+  expect(await runCli(argv)).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("the answering member is behind the last backup"),
+  });
 });
 
 describe("a backup without a key beside encrypted ones", () => {

@@ -323,3 +323,10 @@ describe("an import from an etcd", () => {
     });
   });
 });
+
+test("a serializable export of a member without a leader says that it may be old", async () => {
+  expect((await rstore(from, ["export", "--serializable"])).stderr).not.toContain("has no leader");
+  const header = from.header();
+  from.header = () => ({ ...header, leaderId: 0n });
+  expect((await rstore(from, ["export", "--serializable"])).stderr).toContain("has no leader");
+});

@@ -7,6 +7,7 @@ import { jsonFromKeyValue } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { json } from "../output.ts";
 import { plural } from "../plural.ts";
+import { staleNote } from "../stale-note.ts";
 import { TextSink } from "../text-sink.ts";
 import {
   canResume,
@@ -72,6 +73,9 @@ async function exportWith(
       const message = `${file} can't be continued, because its revision ${asked} was compacted: delete it and start a new export`;
       throw new CliError(exitCodeFrom(error), message, { cause: error });
     });
+  if (serializable && asked === undefined && header.leaderId === 0n) {
+    context.progress(staleNote(header.memberId, revision));
+  }
   const head = { revision, clusterId: idText(header.clusterId), prefix };
   if (begun !== undefined && begun.head.clusterId !== head.clusterId) {
     const message = `${file} is an export of cluster ${begun.head.clusterId}, but this cluster is ${head.clusterId}`;
