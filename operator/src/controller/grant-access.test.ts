@@ -49,9 +49,13 @@ beforeEach(async () => {
 afterEach(() => server.stop());
 
 /** Returns the findings. */
-async function grant(seconds: number, { leader = "a", assertMayAct = () => {}, of = store } = {}) {
+async function grant(
+  seconds: number,
+  { leader = "a", isLeaderSilent = false, active = true, assertMayAct = () => {}, of = store } = {},
+) {
   const slots = [{ index: 0, report: { kind: "member", memberId: "a" } }];
-  const input = { slots, configuration: { leader }, generation: 1, deleting: false } as unknown as PlanInput;
+  const configuration = { leader, isLeaderSilent, members: [{ id: "a", active }] };
+  const input = { slots, configuration, generation: 1, deleting: false } as unknown as PlanInput;
   const observation = { input, addresses: new Map([[0, server.address]]) };
   const log = { record: () => {} } as unknown as AccessParts["log"];
   const env = [{ name: "RSTORE_CLIENT_TLS", value: of.clientTls }];
@@ -76,6 +80,13 @@ it("asks the leader for the changes, and publishes the authority in the namespac
   const published = client.objects.get("ConfigMap web/rstore-ca.demo.shop") as V1ConfigMap;
   expect(published.data).toEqual({ "ca.crt": "certificate", endpoints: "https://demo.shop:4001" });
   expect(published.metadata?.ownerReferences).toBeUndefined();
+});
+
+it("asks a member that follows the leader if the operator can't reach the leader", async () => {
+  await grant(0, { leader: "b", isLeaderSilent: true, active: false });
+  expect(changes).toEqual([]);
+  await grant(1, { leader: "b", isLeaderSilent: true });
+  expect(changes.at(-1)).toBe("enable");
 });
 
 it("asks for no tokens while a pod has no TLS for clients", async () => {

@@ -36,9 +36,9 @@ export interface AccessParts extends KeepParts {
 export async function grantAccess(parts: AccessParts, memory: StoreMemory): Promise<PlanInput> {
   const { store, nowMs, observation } = parts;
   const { input } = observation;
-  const leader = leaderAddress(observation);
+  const address = memberToAsk(observation);
   const { access, paused } = store.spec;
-  if (access === undefined || paused || input.deleting || leader === undefined) return input;
+  if (access === undefined || paused || input.deleting || address === undefined) return input;
   const { generation } = input;
   const before = memory.access?.generation === generation ? memory.access : undefined;
   const isFresh = before?.problems.size === 0 && nowMs < before.checkedMs + checkEveryMs;
@@ -47,7 +47,7 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   const isPlain = (pod: V1Pod): boolean => tlsModeOf(pod, "clients") === "off";
   const mustWait = access.enabled && [...parts.pods].some(isPlain);
   const problems = [
-    ...(mustWait ? [] : await problemsOf(() => changeRights(parts, leader))),
+    ...(mustWait ? [] : await problemsOf(() => changeRights(parts, address))),
     ...(await publishToClients(parts, memory.authority)),
   ];
   const since = new Map(problems.map((problem) => [problem, before?.problems.get(problem) ?? nowMs]));
@@ -62,16 +62,18 @@ function findingFrom(problems: readonly string[]): Finding {
   return { level: "trouble", reason: "AccessNotGranted", message };
 }
 
-function leaderAddress({ input, addresses }: AccessParts["observation"]): ReplicaAddress | undefined {
-  const leader = input.configuration?.leader;
-  const slot = input.slots.find(({ report }) => report.kind === "member" && report.memberId === leader);
+/** The leader. If the operator can't reach it, one of its followers, which forwards the calls. */
+function memberToAsk({ input, addresses }: AccessParts["observation"]): ReplicaAddress | undefined {
+  const { leader, isLeaderSilent, members = [] } = input.configuration ?? {};
+  const ids = isLeaderSilent ? members.filter(({ active }) => active).map(({ id }) => id) : [leader];
+  const slot = input.slots.find(({ report }) => report.kind === "member" && ids.includes(report.memberId));
   return slot && addresses.get(slot.index);
 }
 
 /** Returns the grants that the store refuses. They don't stop the other changes, or one wrong name would leave the store open. */
 async function changeRights(
   { client, store, log, assertMayAct }: AccessParts,
-  leader: ReplicaAddress,
+  address: ReplicaAddress,
 ): Promise<readonly string[]> {
   const { backup, access } = store.spec;
   const { enabled, serviceAccounts = [] } = access!;
@@ -80,7 +82,7 @@ async function changeRights(
     enabled,
     serviceAccounts: backup === undefined ? serviceAccounts : [...serviceAccounts, writer],
   };
-  const replica = new ReplicaClient(leader);
+  const replica = new ReplicaClient(address);
   const [issuer, present] = await Promise.all([client.tokenIssuer(), replica.access()]);
   const audience = audienceOf(store);
   const changes = accessChanges({ spec, issuer: { ...issuer, audience } }, present);
