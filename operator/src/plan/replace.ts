@@ -167,23 +167,28 @@ function replaceSilent(goal: Goal, slot: Slot): Outcome {
   const wakeAt = since + spec.replaceAfterSeconds * 1_000;
   const voter = view.voterAt(slot.index);
   if (claim === undefined || !isLostForGood(view, slot.index)) {
-    const findings = voter === undefined ? explainHeld(view, slot) : [explainSilence(view, slot)];
-    return {
-      findings: voter !== undefined && view.live.has(voter.id) ? [] : findings,
-      ...(wakeAt > now ? { wakeAt } : {}),
-    };
+    return { findings: findingsOfSilent(view, slot, since), ...(wakeAt > now ? { wakeAt } : {}) };
   }
   const owner = voter === undefined ? "" : ` of ${voter.id}`;
   const message = `the disk${owner} in slot ${slot.index} is lost: it was out of reach past the deadline`;
   if (spec.replacementMode === "Manual") return { findings: [manual(message)] };
-  if (voter?.active === true) {
-    const message = `the operator can't reach the replica in slot ${slot.index}, but the leader can`;
-    return { findings: [trouble("MemberUnreachable", message)] };
-  }
+  if (voter?.active === true) return { findings: [heardByLeaderOnly(slot)] };
   if (membersAt(view, slot.index).some(({ kind }) => kind === "learner")) return {};
   if (!mayDeleteSilentClaim(view, slot, voter)) return proposeOrExplain(undefined, message);
   const reason = `${message}; a new one is created`;
   return proposeOrExplain(proposeClaimDeletion(slot, claim.uid, reason), reason);
+}
+
+function findingsOfSilent(view: View, slot: Slot, since: number): readonly Finding[] {
+  const voter = view.voterAt(slot.index);
+  if (voter === undefined) return explainHeld(view, slot);
+  if (!view.live.has(voter.id)) return [explainSilence(view, slot)];
+  return view.input.now - since < START_GRACE_SECONDS * 1_000 ? [] : [heardByLeaderOnly(slot)];
+}
+
+function heardByLeaderOnly({ index }: Slot): Finding {
+  const message = `the operator can't reach the replica in slot ${index}, but the leader can`;
+  return trouble("MemberUnreachable", message);
 }
 
 function mayDeleteSilentClaim(view: View, slot: Slot, voter: ConfiguredMember | undefined): boolean {

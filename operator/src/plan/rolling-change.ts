@@ -116,12 +116,20 @@ export function planRollingChange(goal: Goal): Outcome {
     };
   }
   if (weak.length > 0) {
-    const message = `the rolling change waits until every member is ready and has caught up: ${describeSlots(view, weak)}`;
+    const until = weak.every((index) => isLiveButSilent(view, index))
+      ? "the operator can reach"
+      : "every member is ready and has caught up:";
+    const message = `the rolling change waits until ${until} ${describeSlots(view, weak)}`;
     return { findings: [progress("RollingWaits", message)] };
   }
   const steps = maybeSetTemplate(view, "a rolling change begins");
   const message = `processes are being replaced one at a time; left: slots ${due.join(", ") || "none"}`;
   return { steps, proposal: proposeNext(goal, due), findings: [progress("Rolling", message)] };
+}
+
+function isLiveButSilent(view: View, index: number): boolean {
+  const voter = view.voterAt(index);
+  return voter !== undefined && view.live.has(voter.id) && view.slot(index)?.report.kind === "silent";
 }
 
 /** Whether the process was replaced so recently that it may still be starting. */

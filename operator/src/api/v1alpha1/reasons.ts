@@ -81,7 +81,7 @@ const progressing = {
   },
   RollingWaits: {
     meaning:
-      "The rolling change waits until the named slots are ready and have caught up. If no leader is known, it goes on after five minutes.",
+      "The rolling change waits until the named slots are ready, have caught up and answer the operator. If no leader is known, it goes on after five minutes.",
     action:
       "Find out why the slots are not ready. If the new template can't start, correct it or set it back.",
   },
@@ -154,7 +154,7 @@ const degraded = {
   MemberUnreachable: {
     meaning: "A replica does not answer the operator.",
     action:
-      "Look at its pod and its log. The member is replaced after the deadline only if its disk can't come back.",
+      "Look at its pod and its log. If the leader reaches it, check the network and the NetworkPolicies between the operator and this pod: rolling changes wait for it. The member is replaced after the deadline only if its disk can't come back.",
   },
   LeaderUnreachable: {
     meaning:

@@ -532,6 +532,8 @@ given:
     - { says: silent 900, local: true, ready: true }
     - { says: silent 900, local: true, ready: true }
 steps: []
+conditions:
+  Degraded: "True MemberUnreachable: the operator can't reach the replica in slot 0, but the leader can; the operator can't reach the replica in slot 1, but the leader can; the operator can't reach the replica in slot 2, but the leader can"
 ---
 title: "a process that waits for a lost node is not restarted repeatedly"
 given:

@@ -719,3 +719,16 @@ given:
 steps: []
 conditions:
   Degraded: "True MembersNotReady: not ready: store-1"
+---
+title: "a follower that only the operator can't reach is named as the cause of the wait"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, leader: a }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: silent 60, ready: true }
+steps: []
+conditions:
+  Progressing: "True RollingWaits: the rolling change waits until the operator can reach slot 2"
+  Degraded: "True MemberUnreachable: the operator can't reach the replica in slot 2, but the leader can"
