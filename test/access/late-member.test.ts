@@ -1,7 +1,7 @@
 import type { AccessChange } from "@rstore/replica/internal/apply/access-change";
 import type { AccessState } from "@rstore/replica/internal/apply/access-state";
 import { GuardedReplica } from "@rstore/replica/internal/guard/guarded-replica";
-import type { Identities } from "@rstore/replica/internal/guard/identities";
+import { Identities } from "@rstore/replica/internal/guard/identities";
 import { replicaOf } from "@rstore/replica/internal/rpc/member-harness";
 import { openLoneMember, soon } from "@rstore/replica/internal/runtime/lone-member-harness";
 import type { Replica } from "@rstore/replica/internal/runtime/replica";
@@ -61,4 +61,27 @@ it("a member that has not applied a new right yet permits the write that needs i
       forward: true,
     });
   expect(await write()).toMatchObject([{ type: "put" }]);
+});
+
+it("a member that has not applied a new user yet accepts the user's token once it has caught up", async () => {
+  const replica = await loneReplica();
+  const change = (one: AccessChange) =>
+    replica.write([{ type: "access", change: one }], { deadlineMs: soon(), forward: true });
+  const identities = new Identities(replica);
+  const password = await identities.hashPassword("secret");
+  await change({ action: "add-user", user: "root", password });
+  await change({ action: "grant-role", user: "root", role: "root" });
+  await change({ action: "enable", tokenKey: Buffer.alloc(32, 1) });
+  const { token } = await identities.login("root", "secret", { deadlineMs: soon() });
+  const newest = replica.rules!;
+  let rules = { revision: 0, tokenKey: newest.tokenKey, user: () => undefined } as unknown as AccessState;
+  Object.defineProperty(replica, "rules", { get: () => rules });
+  const credentials = { token, password: undefined, certificateName: undefined };
+  replica.read = () => Promise.reject(new Error("no leader confirmed the read"));
+  await expect(async () => identities.callerOf(credentials)).rejects.toMatchObject({ reason: "not-ready" });
+  replica.read = async () => {
+    rules = newest;
+    return undefined as never;
+  };
+  expect(await identities.callerOf(credentials)).toMatchObject({ user: "root" });
 });

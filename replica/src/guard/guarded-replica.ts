@@ -2,7 +2,7 @@ import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
 import { permissionDenied, usersMissing } from "../runtime/access-errors.ts";
-import { hasLeader, noLeaderError } from "../runtime/membership.ts";
+import { noLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
   type AnswerState,
@@ -170,7 +170,7 @@ export class GuardedReplica implements ReplicaApi {
       .read(newest, () => undefined)
       .catch(() => {
         // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
-        if (!hasLeader(this) && canFailOver(requests)) throw noLeaderError();
+        if (this.answerState().leaderId === 0n && canFailOver(requests)) throw noLeaderError();
       });
     return judge(await this.#identify(requests));
   }

@@ -10,7 +10,6 @@ import {
   loginTooNew,
   userUnknown,
 } from "../runtime/access-errors.ts";
-import { hasLeader } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import { type CallOptions, type Login, type Logins, ReplicaError } from "../runtime/replica-api.ts";
 import type { Credentials } from "../runtime/request-context.ts";
@@ -40,7 +39,7 @@ export class Identities implements Logins {
 
   /**
    * Only while access control is on. A token takes precedence over a certificate, as in etcd. Throws or rejects with
-   * unauthenticated.
+   * unauthenticated, or with not-ready if this member can't judge the token yet.
    */
   callerOf(credentials: Credentials | undefined): IdentifiedCaller | Promise<IdentifiedCaller> {
     const rules = this.#rules;
@@ -59,15 +58,17 @@ export class Identities implements Logins {
     return this.#tokens.verify(token, rules).then((verified) => this.#callerWith(verified));
   }
 
-  #callerWith({ user, sinceRevision, expiresMs }: VerifiedToken): IdentifiedCaller {
-    const rules = this.#rules;
-    if (sinceRevision === undefined) {
-      return { ...callerNamed(user, rules), endsMs: expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS };
-    }
-    if (rules.user(user)?.sinceRevision === sinceRevision) return callerNamed(user, rules);
-    // With a leader, another login helps: it waits for the newest users, and a restore may have brought back older ones.
-    const isBehind = sinceRevision > rules.revision && !hasLeader(this.#replica);
-    throw isBehind ? loginTooNew() : loginEnded();
+  #callerWith(token: VerifiedToken): IdentifiedCaller | Promise<IdentifiedCaller> {
+    if ((token.sinceRevision ?? 0) <= this.#rules.revision) return callerWith(token, this.#rules);
+    // Either this member lags behind the one that made the login, or a restore has brought back older users.
+    return this.#catchUp({ deadlineMs: performance.now() + MAJORITY_WAIT_MS }).then(
+      () => callerWith(token, this.#rules),
+      () => Promise.reject(loginTooNew()),
+    );
+  }
+
+  #catchUp(options: CallOptions): Promise<void> {
+    return this.#replica.read({ ...options, consistency: "linearizable", minRevision: 0n }, () => {});
   }
 
   get #rules(): AccessState {
@@ -94,16 +95,15 @@ export class Identities implements Logins {
    * password that this member knows is sufficient: status and serializable reads must work then, too.
    */
   async #awaitUser(name: string, password: string, options: CallOptions): Promise<void> {
-    const catchUp = (deadlineMs: number): Promise<void> =>
-      this.#replica.read({ ...options, deadlineMs, consistency: "linearizable", minRevision: 0n }, () => {});
     try {
-      await catchUp(Math.min(options.deadlineMs, performance.now() + MAJORITY_WAIT_MS));
+      const deadlineMs = Math.min(options.deadlineMs, performance.now() + MAJORITY_WAIT_MS);
+      await this.#catchUp({ ...options, deadlineMs });
     } catch (thrown) {
       if (!(thrown instanceof ReplicaError) || thrown.reason !== "deadline-exceeded") throw thrown;
       const { rules } = this.#replica;
       const isKnown =
         rules?.isEnabled && (await this.#passwords.isRight(password, rules.user(name)?.password));
-      if (!isKnown) await catchUp(options.deadlineMs);
+      if (!isKnown) await this.#catchUp(options);
     }
   }
 
@@ -123,6 +123,14 @@ export class Identities implements Logins {
   createTokenKey(): Uint8Array {
     return randomBytes(32);
   }
+}
+
+function callerWith({ user, sinceRevision, expiresMs }: VerifiedToken, rules: AccessState): IdentifiedCaller {
+  if (sinceRevision === undefined) {
+    return { ...callerNamed(user, rules), endsMs: expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS };
+  }
+  if (rules.user(user)?.sinceRevision !== sinceRevision) throw loginEnded();
+  return callerNamed(user, rules);
 }
 
 function callerNamed(name: string, rules: AccessState): Caller {

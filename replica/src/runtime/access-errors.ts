@@ -15,7 +15,7 @@ export function loginEnded(): ReplicaError {
 
 /** The login was made at a member that has newer users than this one. */
 export function loginTooNew(): ReplicaError {
-  const message = "this member has no leader, and does not know the login yet: ask another one, or wait";
+  const message = "this member lags behind, and does not know the login yet: ask another one, or wait";
   return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
 }
 

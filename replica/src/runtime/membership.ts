@@ -2,13 +2,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { membersOf } from "../raft/confchange/configuration.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
-import {
-  type MemberKind,
-  type MemberRecord,
-  type ReplicaApi,
-  ReplicaError,
-  type TargetMember,
-} from "./replica-api.ts";
+import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
 
 export function memberKind(configuration: Configuration, id: MemberId): MemberKind {
   if (configuration.voters.includes(id)) return "voter";
@@ -81,10 +75,6 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
       { outcome: "not-applied", detail: { subject: "members" } },
     );
   }
-}
-
-export function hasLeader(replica: Pick<ReplicaApi, "answerState">): boolean {
-  return replica.answerState().leaderId !== NO_MEMBER;
 }
 
 export function noLeaderError(): ReplicaError {
