@@ -43,6 +43,11 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 
+/** Whether the next attempt should go to another endpoint. A member that is cut off lets calls time out. */
+export function blamesEndpoint({ endpointFailed, reason }: AttemptError, isRepeatable: boolean): boolean {
+  return endpointFailed || (isRepeatable && reason === "deadline-exceeded");
+}
+
 /** With these reasons only this replica can't serve the request. Another endpoint may. */
 const replicaAtFault: ReadonlySet<Reason> = new Set<Reason>([
   "not-initialized",

@@ -14,10 +14,11 @@ import { followSuccessor } from "./follow-successor.ts";
 import { Lane } from "./lane.ts";
 import { Leases } from "./leases.ts";
 import { PendingOperation } from "./pending-operation.ts";
+import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
 import type { Connect } from "./transport.ts";
 import type { AnswerHeader, CallOptions, ReadOptions } from "./types.ts";
-import { callUnary, type UnaryOptions } from "./unary.ts";
+import { callUnary, isRepeatable, type UnaryOptions } from "./unary.ts";
 import { WriteSessions } from "./write-sessions.ts";
 
 const discoverIntervalMs = 30_000;
@@ -47,6 +48,7 @@ export class Calls {
   readonly #lanes: Readonly<Record<LaneName, Lane>>;
   readonly #tracing: ClientTracing | undefined;
   readonly #sessions: WriteSessions | undefined;
+  readonly #slowRequests: SlowRequests;
   readonly #closing = new AbortController();
   #discoveredMs = Number.NEGATIVE_INFINITY;
   #lossesSeen = 0;
@@ -62,7 +64,10 @@ export class Calls {
       connect,
       (silent) => void followSuccessor(this.endpoints, silent).catch(() => {}),
     );
-    if (this.limits.exactlyOnce) this.#sessions = new WriteSessions(this.endpoints, this.limits.timeoutMs);
+    this.#slowRequests = new SlowRequests(this.endpoints, async () => this.limits.discover && discover());
+    if (this.limits.exactlyOnce) {
+      this.#sessions = new WriteSessions(this.endpoints, this.#slowRequests, this.limits.timeoutMs);
+    }
     this.leases = new Leases(this);
     const leader = (nowMs: number) => this.endpoints.forLeader(nowMs);
     this.#lanes = {
@@ -101,7 +106,9 @@ export class Calls {
     options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions & BackgroundOptions,
   ): Promise<MessageShape<O>> {
     const timeoutMs = options.timeoutMs ?? this.limits.timeoutMs;
-    const unary = { ...options, timeoutMs, tracing: this.#tracingOf(options) };
+    const wait = (endpoint: Endpoint, answer: Promise<Uint8Array>): Promise<Uint8Array> =>
+      options.only === true ? answer : this.#slowRequests.wait(endpoint, answer, isRepeatable(options));
+    const unary = { ...options, timeoutMs, wait, tracing: this.#tracingOf(options) };
     const response = await callUnary(this.endpoints, method, request, unary);
     this.heard();
     return response;
@@ -137,6 +144,7 @@ export class Calls {
       ...this.limits,
       write,
       endpoints: this.endpoints,
+      slowRequests: this.#slowRequests,
       pick,
       onAnswer: ({ clusterId }) => {
         if (clusterId !== 0n) this.#sessions?.observe(clusterId);

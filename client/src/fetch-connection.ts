@@ -66,8 +66,12 @@ class FetchConnection implements ReplicaConnection, Channel {
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
     const signal = AbortSignal.any([options.signal, this.#closing.signal]);
-    const { requestId, authorization } = options;
-    const headers = { "x-request-id": requestId, ...(authorization !== undefined && { authorization }) };
+    const { requestId, authorization, canFailOver } = options;
+    const headers = {
+      "x-request-id": requestId,
+      ...(authorization !== undefined && { authorization }),
+      ...(canFailOver && { [failoverHeader]: "true" }),
+    };
     try {
       const response = await this.#fetch(path, { body, headers, type: streamType, signal });
       const contentType = response.headers.get("content-type") ?? "";

@@ -14,6 +14,13 @@ const askMs = 5_000;
 export async function followSuccessor(endpoints: Endpoints, silent: Endpoint): Promise<void> {
   const term = endpoints.leaderTerm;
   if (endpoints.leaderUrl !== silent.url || endpoints.otherThan(silent) === undefined) return;
+  await askForLeader(endpoints, silent);
+  if (endpoints.leaderUrl === silent.url || endpoints.leaderTerm <= term) return;
+  silent.connection.endSilence("the replica does not answer, and another replica is the leader now");
+}
+
+/** Updates the known leader with the answer of a member other than `silent`. */
+export async function askForLeader(endpoints: Endpoints, silent: Endpoint): Promise<void> {
   await callUnary(
     endpoints,
     ClusterService.method.listMembers,
@@ -25,6 +32,4 @@ export async function followSuccessor(endpoints: Endpoints, silent: Endpoint): P
       header: ({ header }) => header,
     },
   );
-  if (endpoints.leaderUrl === silent.url || endpoints.leaderTerm <= term) return;
-  silent.connection.endSilence("the replica does not answer, and another replica is the leader now");
 }

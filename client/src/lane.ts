@@ -5,6 +5,7 @@ import {
   AttemptError,
   attemptErrorFrom,
   attemptErrorFromAnswer,
+  blamesEndpoint,
   namedAttemptError,
 } from "./attempt-error.ts";
 import type { Opened } from "./connection-race.ts";
@@ -16,6 +17,7 @@ import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
 import { decideRetry, endsSession } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
+import type { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { WriteSessions } from "./write-sessions.ts";
@@ -23,6 +25,7 @@ import type { WriteSessions } from "./write-sessions.ts";
 export interface LaneOptions {
   readonly write: boolean;
   readonly endpoints: Endpoints;
+  readonly slowRequests: SlowRequests;
   readonly pick: (nowMs: number) => Endpoint;
   readonly batchMaxOperations: number;
   readonly batchMaxBytes: number;
@@ -165,7 +168,7 @@ export class Lane {
     { endpoint, channel }: Opened<Endpoint>,
     requestId: string,
   ): Promise<void> {
-    const { endpoints, write } = this.#options;
+    const { endpoints, slowRequests, write } = this.#options;
     const body = create(BatchRequestSchema);
     if (write) this.#numberWrites(batch);
     for (const pending of batch) {
@@ -176,20 +179,20 @@ export class Lane {
     const span = this.#requestSpan(batch, endpoint);
     let response: BatchResponse;
     try {
-      const bytes = await channel.call(batchPath, encode(BatchRequestSchema, body), {
+      const answer = channel.call(batchPath, encode(BatchRequestSchema, body), {
         timeoutMs,
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId,
         traceParent: span?.traceParent,
         canFailOver: endpoints.areSeveral,
       });
+      const isRepeatable = !write || batch.every((pending) => pending.write !== undefined);
+      const bytes = await slowRequests.wait(endpoint, answer, isRepeatable);
       response = decodeBatch(bytes, batch.length);
     } catch (cause) {
       const error = attemptErrorFrom(cause);
       span?.end(error.reason);
-      if (error.endpointFailed || (error.reason === "deadline-exceeded" && !write)) {
-        endpoints.failed(endpoint, performance.now(), error);
-      }
+      if (blamesEndpoint(error, !write)) endpoints.failed(endpoint, performance.now(), error);
       throw error;
     }
     span?.end();
@@ -241,7 +244,7 @@ export class Lane {
     return calls.length === 0 ? undefined : tracing.request(batchPath, endpoint.url, calls);
   }
 
-  /** Returns an error if the replica can serve no operation at all, for example because it was removed from the cluster. */
+  /** Returns an error if another replica may serve better, for example because this one was removed from the cluster. */
   #settle(
     batch: readonly PendingOperation[],
     response: BatchResponse,
@@ -260,7 +263,7 @@ export class Lane {
       }
       const error = result.value;
       const attempt = attemptErrorFromAnswer(error?.code ?? 13, error?.message ?? "no result", error?.detail);
-      if (attempt.endpointFailed) refusal = attempt;
+      if (blamesEndpoint(attempt, !this.#options.write)) refusal = attempt;
       this.#options.endpoints.observeError(attempt.facts);
       this.#fail(pending, namedAttemptError(attempt, requestId), batch.length);
     }

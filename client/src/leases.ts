@@ -117,7 +117,12 @@ export class Leases {
     this.#drop(lease, new RstoreError("lease-not-found", `lease ${lease.id} was revoked`));
     try {
       const request = { lease: lease.id };
-      await this.#calls.unary(LeaseService.method.revoke, request, this.#options(options));
+      await this.#calls.unary(LeaseService.method.revoke, request, {
+        ...this.#options(options),
+        write: true,
+        isIdempotent: true,
+        unknownAdvice: "the lease may have been revoked, and otherwise ends after its TTL",
+      });
     } catch (error) {
       // The lease has already ended, perhaps through an earlier attempt whose response was lost.
       if (!(error instanceof RstoreError && error.reason === "lease-not-found")) throw error;

@@ -29,12 +29,13 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
   method: DescMethodServerStreaming<I, O>,
   request: MessageInitShape<I>,
   signal: AbortSignal,
+  canFailOver = false,
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const body = framed(encode(method.input, create(method.input, request)));
   // A socket that is connecting, or that waits for a login, does not keep the process running.
   const waiting = setInterval(() => {}, 60_000);
-  const options = { requestId: nextRequestId(), signal };
+  const options = { requestId: nextRequestId(), signal, canFailOver };
   const answer = await endpoint.connection.stream(path, body, options).finally(() => clearInterval(waiting));
   if (answer.status !== 200 || !answer.contentType.startsWith("application/connect+proto")) {
     throw await refusal(answer, endpoint.url);

@@ -9,39 +9,58 @@ import { backoffMs, passes } from "./retry.ts";
 const attemptsUsualMax = 16;
 /** A replica limits its streams and watches. The limit may be reached for as long as other clients watch. */
 const placeLimits: ReadonlySet<string | undefined> = new Set(["streams_max", "watches_max"]);
+/** A member that already lacks a leader refuses a stream within this time. */
+const refusalMaxMs = 1_000;
+
+/** One request of a stream. */
+export interface StreamAttempt {
+  readonly endpoint: Endpoint;
+  readonly signal: AbortSignal;
+  /** Whether the member is to end the stream when it has no leader. */
+  readonly canFailOver: boolean;
+  /** To be called after each progress. */
+  readonly heard: () => void;
+}
 
 /**
  * Runs a stream. If its replica fails, the stream continues at another replica, or at the same one if there is no
- * other. `run` returns when the stream is complete, and calls `heard` after each progress. The stream ends with the
- * signal, or with an error that is not temporary.
+ * other. `run` returns when the stream is complete. The stream ends with the signal, or with an error that is not
+ * temporary.
  */
 export async function* resume<T>(
   calls: Calls,
   signal: AbortSignal | undefined,
-  run: (endpoint: Endpoint, signal: AbortSignal, heard: () => void) => AsyncGenerator<T, void, undefined>,
+  run: (attempt: StreamAttempt) => AsyncGenerator<T, void, undefined>,
 ): AsyncGenerator<T, void, undefined> {
   const { endpoints, closed } = calls;
   const given = signal === undefined ? closed : AbortSignal.any([signal, closed]);
   let failures = 0;
+  let refusals = 0;
   let hasBegun = false;
   for (;;) {
     if (given.aborted) throw canceled(given);
-    const endpoint = endpoints.any(performance.now());
+    const beganMs = performance.now();
+    const endpoint = endpoints.any(beganMs);
+    // If no member has a leader, the stream waits at one of them instead of asking them all the time.
+    const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
     // Ends the request when the stream is left, whatever it is waiting for.
     const left = new AbortController();
     try {
-      yield* run(endpoint, AbortSignal.any([given, left.signal]), () => {
+      const heard = (): void => {
         failures = 0;
         hasBegun = true;
         endpoints.succeeded(endpoint);
         calls.heard();
-      });
+      };
+      yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard });
       return;
     } catch (thrown) {
       if (given.aborted) throw canceled(given);
       if (thrown instanceof RstoreError) throw thrown;
       failures++;
       const error = attemptErrorFrom(thrown);
+      if (performance.now() - beganMs > refusalMaxMs) refusals = 0;
+      else if (error.reason === "no-leader" || error.reason === "deadline-exceeded") refusals++;
       // Another replica may be newer.
       const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
       // A stream that has already started waits for a free place. A new stream fails with the limit.

@@ -2,14 +2,17 @@ import { KvService, type RangeRequest, type RangeResponse } from "@rstore/proto/
 import { AttemptError } from "./attempt-error.ts";
 import { keyAfter, mapKeyFrom, prefixEnd } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
-import type { Endpoint } from "./endpoints.ts";
 import type { KeyScope } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, rangeRequest } from "./operations.ts";
-import { resume } from "./resume.ts";
+import { resume, type StreamAttempt } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import type { KeyValue, ScanOptions } from "./types.ts";
+import { withinSilence } from "./within-silence.ts";
+
+/** The read moves to another replica after this time without a message. It is longer than a replica waits for a leader. */
+const silenceFirstMs = 6_000;
 
 /** Reads all keys of a range at one revision. */
 export function scan(
@@ -44,11 +47,17 @@ export function scanRange(
     range.prefix = false;
   }
   let hasRead = false;
-  return resume(calls, signal, async function* (endpoint, given, heard) {
+  let silenceMaxMs = silenceFirstMs;
+  return resume(calls, signal, async function* (attempt) {
     // The stream broke after the last key of the range.
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
-    for await (const response of answers(calls, endpoint, range, given)) {
-      heard();
+    const silent = (): AttemptError => {
+      // On a slow network, no message might ever arrive in time.
+      silenceMaxMs *= 2;
+      return new AttemptError("unavailable", `${attempt.endpoint.url} sends nothing`, { applied: "no" });
+    };
+    for await (const response of withinSilence(answers(calls, attempt, range), silenceMaxMs, silent)) {
+      attempt.heard();
       cluster.expect(response.header?.clusterId ?? 0n);
       onRead?.(response.revision);
       range.revision = response.revision;
@@ -66,12 +75,11 @@ type Answer = Pick<RangeResponse, "header" | "keyValues" | "revision">;
 
 async function* answers(
   calls: Calls,
-  endpoint: Endpoint,
+  { endpoint, signal, canFailOver }: StreamAttempt,
   range: RangeRequest,
-  signal: AbortSignal,
 ): AsyncGenerator<Answer, void, undefined> {
   try {
-    yield* streamMessages(endpoint, KvService.method.rangeStream, { range }, signal);
+    yield* streamMessages(endpoint, KvService.method.rangeStream, { range }, signal, canFailOver);
   } catch (error) {
     if (!(error instanceof AttemptError && error.reason === "unimplemented")) throw error;
     yield* pages(calls, range, signal);

@@ -177,14 +177,18 @@ export class Session implements Channel {
 
   /** Starts a call with a streamed response. The caller determines how fast it arrives. */
   stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    const { requestId, authorization, signal } = options;
+    const { requestId, authorization, signal, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
       const giveUp = () => this.#connection.giveUp(stream);
       const chunks = new PacedChunks((bytes) => this.#connection.consumed(stream, bytes), giveUp);
       const stream = this.#connection.send({
         path,
-        fields: { "x-request-id": requestId, authorization },
+        fields: {
+          "x-request-id": requestId,
+          authorization,
+          [failoverHeader]: canFailOver ? "true" : undefined,
+        },
         body: Buffer.from(body.buffer, body.byteOffset, body.byteLength),
         isPaced: true,
         handler: {

@@ -13,7 +13,7 @@ export interface RequestOptions {
   readonly canFailOver?: boolean;
 }
 
-export interface StreamOptions {
+export interface StreamOptions extends Pick<RequestOptions, "canFailOver"> {
   readonly requestId: string;
   readonly authorization?: string;
   readonly signal: AbortSignal;

@@ -7,7 +7,7 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
-import { attemptErrorFrom, namedAttemptError } from "./attempt-error.ts";
+import { attemptErrorFrom, blamesEndpoint, namedAttemptError } from "./attempt-error.ts";
 import { checkedTimeoutMs } from "./call-options.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
@@ -19,17 +19,28 @@ import type { CallSpan, ClientTracing, RequestSpan } from "./tracing/types.ts";
 
 export interface UnaryOptions<O extends DescMessage> {
   readonly write: boolean;
+  /** The write may be sent again, because a second application changes nothing. */
+  readonly isIdempotent?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   readonly pick: (nowMs: number) => Endpoint;
   /** Only the chosen endpoint can answer. */
   readonly only?: boolean;
+  /** Waits for the answer to an attempt, and may fail before its timeout. */
+  readonly wait?: (endpoint: Endpoint, answer: Promise<Uint8Array>) => Promise<Uint8Array>;
   /** What to do if the outcome of a write is unknown. */
   readonly unknownAdvice?: string;
   readonly header: (response: MessageShape<O>) => ResponseHeader | undefined;
   /** Generated if it is missing. */
   readonly requestId?: string;
   readonly tracing?: ClientTracing | undefined;
+}
+
+export function isRepeatable({
+  write,
+  isIdempotent = false,
+}: Pick<UnaryOptions<DescMessage>, "write" | "isIdempotent">): boolean {
+  return !write || isIdempotent;
 }
 
 /** Sends a call in a request of its own. It is retried by the same rules as batched operations. */
@@ -72,8 +83,9 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const body = encode(method.input, create(method.input, request));
   const beganMs = performance.now();
   const deadlineMs = beganMs + options.timeoutMs;
+  let doubtful = false;
   for (let attempts = 1; ; attempts++) {
-    throwIfCanceled(options, false);
+    throwIfCanceled(options, doubtful);
     const nowMs = performance.now();
     const remainingMs = Math.max(1, deadlineMs - nowMs);
     let endpoint: Endpoint | undefined;
@@ -85,13 +97,14 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       const { tracing, span, requestId } = options;
       sent = span === undefined ? undefined : tracing?.request(path, endpoint.url, [span]);
       const timeoutMs = Math.max(1, deadlineMs - performance.now());
-      return opened.channel.call(path, body, {
+      const answer = opened.channel.call(path, body, {
         timeoutMs,
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId,
         traceParent: sent?.traceParent,
         canFailOver: endpoints.areSeveral && options.only !== true,
       });
+      return options.wait?.(endpoint, answer) ?? answer;
     };
     try {
       const response = fromBinary(method.output, await unlessAborted(exchange(), options.signal));
@@ -103,13 +116,15 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       const failure = attemptErrorFrom(cause);
       const error = namedAttemptError(failure, options.requestId);
       sent?.end(error.reason);
-      throwIfCanceled(options, endpoint !== undefined);
+      throwIfCanceled(options, doubtful || endpoint !== undefined);
       const failedMs = performance.now();
-      const hasFailed = error.endpointFailed || (error.reason === "deadline-exceeded" && !options.write);
+      const hasFailed = blamesEndpoint(error, isRepeatable(options));
       if (hasFailed && endpoint !== undefined) endpoints.failed(endpoint, failedMs, failure);
       endpoints.observeError(error.facts);
       const decision = decideRetry({
         write: options.write,
+        once: isRepeatable(options),
+        doubtful,
         unknownAdvice: options.unknownAdvice,
         error,
         attempts,
@@ -118,6 +133,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;
+      doubtful ||= error.applied === "maybe";
       await new Promise((resolve) => setTimeout(resolve, decision.afterMs));
     }
   }

@@ -17,7 +17,7 @@ import type { KeyScope, WireTarget } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, maybeKeyValue } from "./operations.ts";
-import { resume } from "./resume.ts";
+import { resume, type StreamAttempt } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import { scanRange } from "./scan.ts";
 import { stoppable } from "./stoppable.ts";
@@ -150,7 +150,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     try {
       const signal = given === undefined ? stopped : AbortSignal.any([given, stopped]);
       if (current === true) yield* this.#state(signal);
-      yield* resume(this.#calls, signal, (...stream) => this.#follow(...stream));
+      yield* resume(this.#calls, signal, (attempt) => this.#follow(attempt));
     } catch (error) {
       this.#started.reject(error);
       throw error;
@@ -186,7 +186,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     yield takeGroup(false);
   }
 
-  async *#follow(endpoint: Endpoint, signal: AbortSignal, heard: () => void): Groups {
+  async *#follow({ endpoint, signal, canFailOver, heard }: StreamAttempt): Groups {
     const { previous, only } = this.#options;
     const position = this.#position;
     const target: Omit<WatchTarget, "$typeName" | "$unknown"> = {
@@ -199,7 +199,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     };
     position.resume();
     const request = { watches: [target], progressIntervalMs: BigInt(progressIntervalMs) };
-    const responses = streamMessages(endpoint, WatchService.method.watch, request, signal);
+    const responses = streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver);
     for await (const { header, response } of withinSilence(responses, silenceMaxMs, () => silent(endpoint))) {
       heard();
       switch (response.case) {

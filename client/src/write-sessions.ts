@@ -11,6 +11,7 @@ import type { Endpoints } from "./endpoints.ts";
 import { nextRequestId } from "./request-id.ts";
 import { passes } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
+import type { SlowRequests } from "./slow-requests.ts";
 
 const openPath = "/rstore.v1.KvService/OpenSession";
 const closePath = "/rstore.v1.KvService/CloseSession";
@@ -113,14 +114,16 @@ export class SessionWrite {
  */
 export class WriteSessions {
   readonly #endpoints: Endpoints;
+  readonly #slowRequests: SlowRequests;
   readonly #timeoutMs: number;
   readonly #sessions = new Set<WriteSession>();
   #opening: Promise<void> | undefined;
   /** The cluster refused to open a session. The client does not ask again before this time. */
   #askAtMs = 0;
 
-  constructor(endpoints: Endpoints, timeoutMs: number) {
+  constructor(endpoints: Endpoints, slowRequests: SlowRequests, timeoutMs: number) {
     this.#endpoints = endpoints;
+    this.#slowRequests = slowRequests;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -194,14 +197,15 @@ export class WriteSessions {
     const { endpoint, channel } = await endpoints.open(endpoints.forLeader(performance.now()), timeoutMs);
     const body = toBinary(OpenSessionRequestSchema, create(OpenSessionRequestSchema));
     try {
-      const answer = await channel.call(openPath, body, {
+      const answer = channel.call(openPath, body, {
         timeoutMs,
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId: nextRequestId(),
         traceParent: undefined,
         canFailOver: endpoints.areSeveral,
       });
-      const response = fromBinary(OpenSessionResponseSchema, answer);
+      const bytes = await this.#slowRequests.wait(endpoint, answer, true);
+      const response = fromBinary(OpenSessionResponseSchema, bytes);
       endpoints.succeeded(endpoint);
       endpoints.observe(response.header);
       return response;

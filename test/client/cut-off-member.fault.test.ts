@@ -3,7 +3,7 @@ import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import { beforeAll, describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
-import { accessAt, kvAt } from "../cluster/services.ts";
+import { accessAt, kvAt, watchAt } from "../cluster/services.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { newestVersion } from "./newest-version.ts";
 
@@ -58,6 +58,16 @@ describe("while clients still reach a member that is cut off from the others", (
     const { revision } = await cluster().client(patient).put("newer", "1");
     const read = { prefix: "newer", consistency: "serializable", minRevision: revision } as const;
     for (const client of newClients()) expect((await client.range(read)).keyValues).toHaveLength(1);
+  });
+
+  it("a watch ends at that member if its caller can go to another one", async () => {
+    const request = { watches: [{ key: Buffer.from("never") }] };
+    const options = { ...patient, headers: { "rstore-failover": "true" } };
+    const responses = watchAt(cutOff.clientUrl).watch(request, options);
+    const read = async () => {
+      for await (const _ of responses);
+    };
+    await expect(read()).rejects.toThrow(/no leader/);
   });
 
   it("the write of a caller that knows no other member waits until its deadline", async () => {

@@ -6,6 +6,7 @@ import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { WatchService } from "@rstore/proto/rstore/v1/watch";
 
 /** The certificate of a caller, and the authority of the servers. */
 export interface CallerCertificate {
@@ -29,6 +30,9 @@ export const kvAt = (clientUrl: string): Client<typeof KvService> =>
 
 export const leaseAt = (clientUrl: string): Client<typeof LeaseService> =>
   createClient(LeaseService, transportTo(clientUrl));
+
+export const watchAt = (clientUrl: string): Client<typeof WatchService> =>
+  createClient(WatchService, transportTo(clientUrl));
 
 export const accessAt = (clientUrl: string): Client<typeof AccessService> =>
   createClient(AccessService, transportTo(clientUrl));

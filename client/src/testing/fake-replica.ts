@@ -19,6 +19,7 @@ import {
   Reason,
   ResponseHeaderSchema,
 } from "@rstore/proto/rstore/v1/kv";
+import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
@@ -28,6 +29,8 @@ import { FakeStore } from "./fake-store.ts";
 export interface FakeHooks {
   batch?: (request: BatchRequest) => Promise<undefined> | undefined;
   operation?: (operation: Operation) => OperationResult["result"] | undefined;
+  kv?: Partial<ServiceImpl<typeof KvService>>;
+  lease?: Partial<ServiceImpl<typeof LeaseService>>;
   cluster?: Partial<ServiceImpl<typeof ClusterService>>;
   maintenance?: Partial<ServiceImpl<typeof MaintenanceService>>;
   membership?: Partial<ServiceImpl<typeof MembershipService>>;
@@ -118,6 +121,7 @@ export class FakeReplica {
         this.store.sessions.delete(session);
         return { header: this.header() };
       },
+      ...this.hooks.kv,
     });
     router.service(AccessService, {
       login: ({ password }) => {
@@ -125,7 +129,8 @@ export class FakeReplica {
         return { token: "token", ttlMs: 60_000n };
       },
     });
-    const { watch, readBackup } = this.hooks;
+    const { lease, watch, readBackup } = this.hooks;
+    if (lease !== undefined) router.service(LeaseService, lease);
     if (watch !== undefined) router.service(WatchService, { watch });
     if (readBackup !== undefined) router.service(BackupService, { readBackup });
     router.service(

@@ -5,6 +5,7 @@ import {
   WatchService,
 } from "@rstore/proto/rstore/v1/watch";
 import type { CallOptions, ReplicaApi, WatchRequest } from "../runtime/replica-api.ts";
+import { canFailOver } from "../runtime/request-context.ts";
 import type { WatchEvent } from "../watch/watch.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import { answerStream, type ServiceOptions } from "./call-context.ts";
@@ -43,7 +44,8 @@ async function* answerWatch(
 ): AsyncGenerator<WatchResponse> {
   const problem = checkWatch(request);
   if (problem) throw problem;
-  const stream = await api.watch(watchFromRequest(request), call);
+  const needsLeader = canFailOver(call.requests);
+  const stream = await api.watch({ ...watchFromRequest(request), needsLeader }, call);
   const close = () => stream.close();
   signal.addEventListener("abort", close);
   try {

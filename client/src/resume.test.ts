@@ -1,0 +1,43 @@
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { failoverHeader } from "@rstore/proto/words/failover";
+import { afterEach, expect, test, vi } from "vitest";
+import { clientOf, replica } from "./testing/client-harness.ts";
+import { type FakeHooks, wireError } from "./testing/fake-replica.ts";
+
+afterEach(() => void vi.useRealTimers());
+
+test("a watch asks members to refuse it without a leader, and waits at one when all have refused", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  let refusals = 0;
+  const hooks: FakeHooks = {
+    watch: async function* (_, { requestHeader }) {
+      if (requestHeader.has(failoverHeader)) {
+        refusals++;
+        throw wireError(Reason.NO_LEADER, Outcome.UNSPECIFIED);
+      }
+      yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+    },
+  };
+  const client = clientOf([await replica(hooks), await replica(hooks)]);
+  await client.watch({ key: "a" }).started();
+  expect(refusals).toBe(2);
+});
+
+test("a scan leaves a replica that sends nothing", async () => {
+  const asked = Promise.withResolvers<void>();
+  let streams = 0;
+  const fake = await replica({
+    kv: {
+      rangeStream: async function* () {
+        asked.resolve();
+        if (streams++ === 0) await new Promise(() => {});
+        yield { revision: 1n, keyValues: [{ key: Buffer.from("a") }] };
+      },
+    },
+  });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
+  const first = clientOf([fake]).scan().next();
+  await asked.promise;
+  await vi.advanceTimersByTimeAsync(6_000);
+  expect(await first).toMatchObject({ done: false });
+});

@@ -1,0 +1,76 @@
+import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { describe, expect, test } from "vitest";
+import type { Client } from "./client.ts";
+import { clientOf, failure, replica } from "./testing/client-harness.ts";
+import { type FakeHooks, operationError, wireError } from "./testing/fake-replica.ts";
+
+const patient = { timeoutMs: 600_000, readAttemptTimeoutMs: 600_000 };
+const never = () => new Promise<never>(() => {});
+const grant = () => ({ lease: 1n, ttlMs: 60_000n });
+
+/** A client that takes `old` for the leader, although `successor` has been elected. */
+async function afterElection(hooks: FakeHooks = {}, options = {}) {
+  const old = await replica(hooks);
+  old.store.hasSessions = true;
+  const successor = await replica({ lease: { grant } }, old.store);
+  old.leaderClientUrl = successor.leaderClientUrl = old.url;
+  const client = clientOf([old, successor], { ...patient, ...options });
+  await client.put("a", "1");
+  successor.leaderClientUrl = successor.url;
+  successor.term++;
+  return { old, successor, client };
+}
+
+describe("a former leader that answers pings, but no calls,", () => {
+  test.each<[string, (client: Client) => Promise<unknown>]>([
+    ["a write", (client) => client.put("b", "1")],
+    ["a read", (client) => client.get("a")],
+    ["the grant of a lease", (client) => client.lease()],
+  ])("is left by %s", async (_, call) => {
+    const { old, successor, client } = await afterElection({ lease: { grant: never } });
+    old.hooks.batch = never;
+    await call(client);
+    expect(client.leaderUrl).toBe(successor.url);
+  });
+
+  test("keeps a write that can't be repeated, and gets no further one", async () => {
+    const { old, successor, client } = await afterElection({}, { exactlyOnce: false });
+    const answer = Promise.withResolvers<undefined>();
+    old.hooks.batch = () => answer.promise;
+    const written = client.put("b", "1");
+    await expect.poll(() => client.leaderUrl, { timeout: 10_000 }).toBe(successor.url);
+    await client.put("c", "1");
+    answer.resolve(undefined);
+    await written;
+    expect((await client.get("b")).keyValue?.version).toBe(1n);
+  });
+});
+
+test("a read whose deadline passes at a former leader goes to another member", async () => {
+  const { old, client } = await afterElection();
+  old.hooks.operation = () => operationError(Reason.DEADLINE_EXCEEDED, Outcome.UNSPECIFIED);
+  expect(await client.getText("a")).toBe("1");
+});
+
+test("a new client that reaches only a member that is cut off learns the others from it", async () => {
+  const leader = await replica();
+  leader.leaderClientUrl = leader.url;
+  const members = [{ id: 1n, kind: MemberKind.VOTER, clientUrl: leader.url }];
+  const cutOff = await replica({
+    kv: { openSession: never },
+    cluster: { listMembers: () => ({ header: { clusterId: leader.clusterId }, members }) },
+  });
+  await clientOf([cutOff], { ...patient, discover: true }).put("a", "1");
+  expect(leader.batches).toHaveLength(1);
+});
+
+test("a revoke that may have been applied has an unknown outcome, whatever later attempts report", async () => {
+  let attempts = 0;
+  const revoke = () => {
+    if (attempts++ === 0) throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
+    throw wireError(Reason.NO_SPACE, Outcome.NOT_APPLIED);
+  };
+  const lease = await clientOf([await replica({ lease: { grant, revoke } })], patient).lease();
+  expect(await failure(lease.revoke())).toMatchObject({ reason: "no-space", outcome: "unknown" });
+});

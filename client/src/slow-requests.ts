@@ -1,0 +1,55 @@
+import { AttemptError } from "./attempt-error.ts";
+import type { Endpoint, Endpoints } from "./endpoints.ts";
+import { askForLeader } from "./follow-successor.ts";
+
+/** Less than the timeout for the renewal of the shortest lease. */
+const slowMs = 500;
+
+/**
+ * Asks another member for the leader when a request is slow. Pings are not enough: a member that is cut off answers
+ * them, and browsers can't send any.
+ */
+export class SlowRequests {
+  readonly #endpoints: Endpoints;
+  readonly #discover: () => Promise<unknown>;
+  /** Slow requests at the same endpoint share a question. */
+  readonly #questions = new Map<Endpoint, Promise<void>>();
+
+  /** `discover` is called if the client knows no other member, for example behind a load balancer. */
+  constructor(endpoints: Endpoints, discover: () => Promise<unknown>) {
+    this.#endpoints = endpoints;
+    this.#discover = discover;
+  }
+
+  /** Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader. */
+  wait<T>(endpoint: Endpoint, answer: Promise<T>, isRepeatable: boolean): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const before = this.#endpoints.leaderUrl;
+    const timer = setTimeout(async () => {
+      await this.#share(endpoint);
+      const { leaderUrl } = this.#endpoints;
+      if (!isRepeatable || leaderUrl === before || leaderUrl === endpoint.url) return;
+      const message = `${endpoint.url} does not answer, and ${leaderUrl} is the leader`;
+      reject(new AttemptError("unavailable", message, { applied: "maybe" }));
+    }, slowMs);
+    answer.then(resolve, reject);
+    return promise.finally(() => clearTimeout(timer));
+  }
+
+  #share(slow: Endpoint): Promise<void> {
+    const question =
+      this.#questions.get(slow) ??
+      this.#ask(slow)
+        // The slow request reports its own failure.
+        .catch(() => {})
+        .finally(() => this.#questions.delete(slow));
+    this.#questions.set(slow, question);
+    return question;
+  }
+
+  async #ask(slow: Endpoint): Promise<void> {
+    const endpoints = this.#endpoints;
+    if (endpoints.otherThan(slow) === undefined) await this.#discover();
+    if (endpoints.otherThan(slow) !== undefined) await askForLeader(endpoints, slow);
+  }
+}
