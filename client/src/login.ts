@@ -206,7 +206,12 @@ class IdentifiedConnection implements ReplicaConnection {
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    const login = await this.#logins.get(this.#connection, () => this.#connection.open());
+    const { canFailOver = false } = options;
+    // No other connection may wait for this login, so a member that is cut off must not hold it.
+    const login = await this.#logins.get(this.#connection, async () => {
+      const channel = await this.#connection.open();
+      return { call: (path, body, given) => channel.call(path, body, { ...given, canFailOver }) };
+    });
     this.#streamLogin = login;
     return this.#connection.stream(path, body, withLogin(options, login));
   }

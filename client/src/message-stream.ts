@@ -29,7 +29,7 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
   method: DescMethodServerStreaming<I, O>,
   request: MessageInitShape<I>,
   signal: AbortSignal,
-  canFailOver = false,
+  canFailOver: boolean,
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const body = framed(encode(method.input, create(method.input, request)));

@@ -44,7 +44,8 @@ export async function* readBackup(
     try {
       const { readBackup: method } = BackupService.method;
       const asked = { ...request, withoutRests };
-      const messages = streamMessages(endpoint, method, asked, AbortSignal.any([ending, left.signal]));
+      const ended = AbortSignal.any([ending, left.signal]);
+      const messages = streamMessages(endpoint, method, asked, ended, endpoints.areSeveral);
       for await (const { part } of messages) {
         endpoints.succeeded(endpoint);
         if (part.case === "begin") {

@@ -4,12 +4,13 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
-import type { ConnectRouter } from "@connectrpc/connect";
+import type { ConnectRouter, HandlerContext } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { AccessService } from "@rstore/proto/rstore/v1/access";
-import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
+import { BackupService, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { MaintenanceService, Role } from "@rstore/proto/rstore/v1/maintenance";
+import { failoverHeader } from "@rstore/proto/words/failover";
 import { expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { replica } from "../testing/client-harness.ts";
@@ -17,10 +18,20 @@ import { wireError } from "../testing/fake-replica.ts";
 
 const user = ["--user", "alice:secret"];
 
-/** A member that was cut off before the user was added. Its logins wait for a leader. */
+async function withoutLeader({ requestHeader }: HandlerContext): Promise<never> {
+  if (requestHeader.get(failoverHeader) !== "true") return new Promise(() => {});
+  throw wireError(Reason.DEADLINE_EXCEEDED, Outcome.NOT_APPLIED);
+}
+
+/** A member that was cut off before the user was added. */
 async function cutOffUrl(): Promise<string> {
   const routes = (router: ConnectRouter): void => {
-    router.service(AccessService, { login: () => new Promise<never>(() => {}) });
+    router.service(AccessService, { login: (_, context) => withoutLeader(context) });
+    router.service(BackupService, {
+      async *readBackup(_, context) {
+        yield await withoutLeader(context);
+      },
+    });
     router.service(MaintenanceService, {
       status: () => ({ header: { clusterId: 0xc1n }, role: Role.PRE_CANDIDATE }),
     });
@@ -48,11 +59,10 @@ test("status reports a wrong password although a member that can't check it has 
   });
 });
 
-test("a backup logs in at another member if one can't check the login", async () => {
+test.each([[user], [[]]])("a backup with the options %j leaves a member that is cut off", async (options) => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-login-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const member = await replica({
-    cluster: { listMembers: () => ({}) },
     async *readBackup() {
       const begin = { header: { clusterId: 0xc1n }, revision: 5n };
       yield create(ReadBackupResponseSchema, { part: { case: "begin", value: begin } });
@@ -61,7 +71,7 @@ test("a backup logs in at another member if one can't check the login", async ()
   });
   const urls = [await cutOffUrl(), member.url];
   for (const endpoints of [urls, urls.toReversed()]) {
-    const run = await runCli(["--endpoints", endpoints.join(), ...user, "backup", "create", folder]);
+    const run = await runCli(["--endpoints", endpoints.join(), ...options, "backup", "create", folder]);
     expect(run).toMatchObject({ code: 0 });
   }
 });

@@ -48,9 +48,6 @@ export async function* readBackup(
   { after, options, withoutRests }: BackupRequest,
   signal: AbortSignal,
 ): AsyncGenerator<BackupPart> {
-  // The reader of a backup tries all members in turn. A member that is cut off must not use up its time.
-  for (const request of options.requests ?? [])
-    request.canFailOver ||= options.consistency === "linearizable";
   const { cursor, reads, access, ...begin } = await api.read(options, (reads) => ({
     reads,
     cursor: reads.openHistory(after),

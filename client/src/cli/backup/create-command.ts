@@ -90,13 +90,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
       if (problem !== undefined) options.say(problem);
       const earlier =
         flags.incremental === true ? await continued(target, await listed(target), options) : [];
-      const create = async (client: Client): Promise<BackupEntry> => {
-        // A call logs in at any member that can check the password. The stream of a backup would wait for its own member.
-        if (endpoints.length > 1 && (await context.auth()) !== undefined) {
-          await client.listMembers({ consistency: "serializable", signal: ending.signal });
-        }
-        return createNext(client, target, { ...options, earlier });
-      };
+      const create = (client: Client) => createNext(client, target, { ...options, earlier });
       await show(await context.withClient(create, { endpoints, discover: true }));
     }
   } finally {
