@@ -50,3 +50,13 @@ test("a copy whose replica failed starts again without rests, since replicas may
   expect(await partsFrom([only])).toEqual(["begin", "begin", 7n]);
   expect(rests).toEqual([true, false]);
 });
+
+test("a client that only reads backups learns the members, so that it can leave one that is cut off", async () => {
+  const all = await members(1n, 2n, 3n);
+  const listMembers = () => ({ members: all.map(({ url }, i) => ({ id: BigInt(i + 1), clientUrl: url })) });
+  for (const member of all) member.hooks.cluster = { listMembers };
+  const client = clientOf([all[1]!], { discover: true });
+  const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
+  for await (const part of readBackup(client.calls, {}, options)) expect(part.case).toBeDefined();
+  await expect.poll(() => client.endpoints).toContain(all[2]!.url);
+});

@@ -27,10 +27,11 @@ interface ReadBackupOptions {
  * a second `begin` replaces all parts before it. It does not rest, since replicas may go on failing.
  */
 export async function* readBackup(
-  { endpoints, closed }: Pick<Calls, "endpoints" | "closed">,
+  calls: Calls,
   request: MessageInitShape<typeof ReadBackupRequestSchema>,
   { timeoutMs, patienceMs, signal }: ReadBackupOptions,
 ): AsyncGenerator<BackupPart, void, undefined> {
+  const { endpoints, closed } = calls;
   const ending = AbortSignal.any([signal, closed]);
   let untilMs = performance.now() + timeoutMs;
   /** Before the first answer nobody knows who leads. Reading from the leader would cost the writers most. */
@@ -48,6 +49,7 @@ export async function* readBackup(
       const messages = streamMessages(endpoint, method, asked, ended, endpoints.areSeveral);
       for await (const { part } of messages) {
         endpoints.succeeded(endpoint);
+        calls.heard();
         if (part.case === "begin") {
           endpoints.observe(part.value.header);
           isSwitching = maySwitch && isLeader(part.value.header);
