@@ -10,6 +10,7 @@ const password = await new Passwords().hash("secret");
 function failingWith(reason: ReplicaError["reason"]): Identities {
   const rules = {
     isEnabled: true,
+    revision: 1,
     tokenKey: new Uint8Array(32),
     user: (name: string) => (name === "alice" ? { name, password, sinceRevision: 1 } : undefined),
   };
