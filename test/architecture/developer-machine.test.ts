@@ -114,3 +114,12 @@ it("a program says how to get the project's Node.js if npm ran no install script
   expect(String(stderr)).toMatch(/^rstore: .* run "npm rebuild node --ignore-scripts=false", because/);
   expect(status).toBe(1);
 });
+
+it("settings in ~/.npmrc that break the installation are overridden", () => {
+  const env = { PATH: process.env.PATH, HOME: scratchDirectory("npm") };
+  onTestFinished(() => removeScratch(env.HOME));
+  writeFileSync(join(env.HOME, ".npmrc"), "engine-strict=true\nlegacy-peer-deps=true\n");
+  const args = ["config", "get", "engine-strict", "legacy-peer-deps"];
+  const { stdout } = spawnSync("npm", args, { cwd: repositoryRoot, env, encoding: "utf8" });
+  expect(stdout).toBe("engine-strict=false\nlegacy-peer-deps=false\n");
+});
