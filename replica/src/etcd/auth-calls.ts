@@ -8,7 +8,7 @@ import { tracedRead } from "../rpc/traced-read.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
 import type { AccessReads, CallOptions, Logins } from "../runtime/replica-api.ts";
 import { headerFrom } from "./convert.ts";
-import { etcdError } from "./errors.ts";
+import { etcdError, failLogin } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { keyRangeFrom } from "./key-range.ts";
 
@@ -74,7 +74,9 @@ class AuthCalls {
         }),
       ),
       hotCall(method.authenticate, async ({ name, password }, call) => {
-        const { token } = await this.#logins.login(name, password, call);
+        // Clients give a login little time: a member that is cut off must leave some for another member.
+        for (const request of call.requests ?? []) request.canFailOver = true;
+        const { token } = await this.#logins.login(name, password, call).catch(failLogin);
         return create(method.authenticate.output, { header: this.#header(), token });
       }),
     ];

@@ -80,7 +80,18 @@ const withoutMember: ReadonlySet<string> = new Set(["member-removed", "not-initi
 export function failWrite(thrown: unknown): never {
   if (!(thrown instanceof ReplicaError)) throw thrown;
   if (!withoutMember.has(thrown.reason) || thrown.outcome !== "not-applied") throw thrown;
-  throw new ConnectError("there is no connection available", Code.Unavailable, undefined, undefined, thrown);
+  throw askAnotherMember(thrown);
+}
+
+/** Throws the error of a login. Go's client treats a login as a write, and gives up its watches if the login fails. */
+export function failLogin(thrown: unknown): never {
+  if (!(thrown instanceof ReplicaError)) throw thrown;
+  if (!withoutMember.has(thrown.reason) && thrown.reason !== "deadline-exceeded") throw thrown;
+  throw askAnotherMember(thrown);
+}
+
+function askAnotherMember(cause: ReplicaError): ConnectError {
+  return new ConnectError("there is no connection available", Code.Unavailable, undefined, undefined, cause);
 }
 
 /** Returns undefined if etcd has no such error. The caller then gets the message of rstore. */
