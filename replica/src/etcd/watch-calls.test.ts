@@ -1,7 +1,8 @@
 import { create } from "@bufbuild/protobuf";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { loginTooNew } from "../runtime/access-errors.ts";
+import { loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
+import type { ReplicaError } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { answerWatches } from "./watch-calls.ts";
@@ -72,23 +73,35 @@ it("sends earlier events some time after the response, because clients lose what
   expect(await events).toMatchObject({ created: false, header: { revision: 5n } });
 });
 
-it("a member that does not know the login yet ends the stream, because clients retry a stream but not a cancelled watch", async () => {
+/** The first response of a member whose guard refuses the watch with `error`. */
+function refusedWatch(error: ReplicaError, leaderId: bigint): Promise<unknown> {
   const next = Promise.withResolvers<unknown>();
   const stream = {
     add() {
-      throw loginTooNew();
+      throw error;
     },
     insert: (note: unknown) => next.resolve({ type: "note", note }),
     next: () => next.promise,
     close: () => next.resolve(undefined),
   };
-  const state = { clusterId: 1n, memberId: 1n, revision: 9, term: 1n };
+  const state = { clusterId: 1n, memberId: 1n, revision: 9, term: 1n, leaderId };
   const parts = { api: { watch: async () => stream, answerState: () => state } } as unknown as EtcdParts;
   async function* requests() {
     const value = { key: Buffer.from("a") };
     yield create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } });
   }
   const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => ({}) };
-  const responses = answerWatches(parts, requests(), context as never);
-  await expect(responses.next()).rejects.toMatchObject({ reason: "not-ready" });
+  return answerWatches(parts, requests(), context as never).next();
+}
+
+it("a member that does not know the login yet ends the stream, because clients retry a stream but not a cancelled watch", async () => {
+  await expect(refusedWatch(loginTooNew(), 1n)).rejects.toMatchObject({ reason: "not-ready" });
 });
+
+it.each([permissionDenied(), userUnknown("ann")])(
+  "only a member with a leader cancels a watch for lack of a user or right, because others may know newer ones (%#)",
+  async (error) => {
+    expect(await refusedWatch(error, 1n)).toMatchObject({ value: { canceled: true } });
+    await expect(refusedWatch(error, 0n)).rejects.toMatchObject({ reason: "not-ready" });
+  },
+);

@@ -19,11 +19,20 @@ import { keyRangeFrom } from "./key-range.ts";
 /** The watch id of responses that don't belong to a single watch. */
 const NO_WATCH = -1n;
 
+function isOfAccess({ reason }: ReplicaError): boolean {
+  return reason === "permission-denied" || reason === "unauthenticated";
+}
+
 /** Clients look for the whole text that Go has for an error of access control. */
 function cancelReasonOf(error: ReplicaError): string {
   const { code, rawMessage } = etcdErrorFrom(error);
-  const isOfAccess = error.reason === "permission-denied" || error.reason === "unauthenticated";
-  return isOfAccess ? `rpc error: code = ${Code[code]} desc = ${rawMessage}` : rawMessage;
+  return isOfAccess(error) ? `rpc error: code = ${Code[code]} desc = ${rawMessage}` : rawMessage;
+}
+
+function rightsUncertain(): ReplicaError {
+  const message =
+    "this member has no leader, and knows no right of the caller to watch these keys: ask another one, or wait";
+  return new ReplicaError("not-ready", message);
 }
 
 /** So many watches whose history was compacted keep their ids. */
@@ -179,6 +188,7 @@ class WatchSession {
     } catch (thrown) {
       // Clients give up a cancelled watch. After a failed stream they try another member, which may be ready.
       if (!(thrown instanceof ReplicaError) || thrown.reason === "not-ready") throw thrown;
+      if (isOfAccess(thrown) && this.#parts.api.answerState().leaderId === 0n) throw rightsUncertain();
       this.#refuse(cancelReasonOf(thrown));
       return;
     }
