@@ -167,6 +167,19 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Only after this text does Go's client repeat a write on another member.",
   },
   {
+    call: "Authenticate at such a replica, or at a member without a leader",
+    etcd: "a member without a leader: `request timed out`",
+    rstore:
+      "`there is no connection available`, but a member without a leader accepts the passwords that it knows",
+    reason: "Go's client then logs in at another member.",
+  },
+  {
+    call: "Watch at a member without a leader, by a caller whose user or right it does not know",
+    etcd: "cancels the watch",
+    rstore: "fails the stream with `Unavailable`",
+    reason: "Other members may know both. Clients retry a stream, but not a cancelled watch.",
+  },
+  {
     call: "Lock, Campaign: the lease ends while the caller waits",
     etcd: "Lock: `mutex: session is expired`; Campaign succeeds",
     rstore: "`requested lease not found`",
