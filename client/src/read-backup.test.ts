@@ -2,6 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { expect, test } from "vitest";
+import type { Client } from "./client.ts";
 import { readBackup } from "./read-backup.ts";
 import { clientOf, replica } from "./testing/client-harness.ts";
 import type { FakeReplica } from "./testing/fake-replica.ts";
@@ -20,10 +21,14 @@ async function members(...ids: readonly bigint[]): Promise<readonly FakeReplica[
   return found;
 }
 
-async function partsFrom(endpoints: readonly FakeReplica[]): Promise<unknown[]> {
+function partsFrom(endpoints: readonly FakeReplica[]): Promise<unknown[]> {
+  return partsOf(clientOf(endpoints));
+}
+
+async function partsOf({ calls }: Client): Promise<unknown[]> {
   const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
   const parts: unknown[] = [];
-  for await (const part of readBackup(clientOf(endpoints).calls, {}, options)) {
+  for await (const part of readBackup(calls, {}, options)) {
     parts.push(part.case === "end" ? part.value.changes : part.case);
   }
   return parts;
@@ -51,12 +56,20 @@ test("a copy whose replica failed starts again without rests, since replicas may
   expect(rests).toEqual([true, false]);
 });
 
-test("a client that only reads backups learns the members, so that it can leave one that is cut off", async () => {
-  const all = await members(1n, 2n, 3n);
-  const listMembers = () => ({ members: all.map(({ url }, i) => ({ id: BigInt(i + 1), clientUrl: url })) });
-  for (const member of all) member.hooks.cluster = { listMembers };
-  const client = clientOf([all[1]!], { discover: true });
-  const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
-  for await (const part of readBackup(client.calls, {}, options)) expect(part.case).toBeDefined();
-  await expect.poll(() => client.endpoints).toContain(all[2]!.url);
-});
+test.each([
+  ["a follower", 1],
+  ["the leader", 0],
+])(
+  "a client that is given %s reads backups there, and at learned members only when it fails",
+  async (_, at) => {
+    const all = await members(1n, 2n, 3n);
+    const listMembers = () => ({ members: all.map(({ url }, i) => ({ id: BigInt(i + 1), clientUrl: url })) });
+    for (const member of all) member.hooks.cluster = { listMembers };
+    const client = clientOf([all[at]!], { discover: true });
+    await partsOf(client);
+    await expect.poll(() => client.endpoints).toContain(all[2]!.url);
+    for (let i = 0; i < 3; i++) expect(await partsOf(client)).toEqual(["begin", BigInt(at + 1)]);
+    await all[at]!.stop();
+    expect(await partsOf(client)).toEqual(["begin", expect.any(BigInt)]);
+  },
+);

@@ -7,6 +7,7 @@ import {
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
 import { attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
+import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { streamMessages } from "./message-stream.ts";
 import { canceled, pause } from "./pause.ts";
 import { finalError } from "./resume.ts";
@@ -37,9 +38,11 @@ export async function* readBackup(
   /** Before the first answer nobody knows who leads. Reading from the leader would cost the writers most. */
   let maySwitch = endpoints.leaderUrl === undefined && endpoints.urls.length > 1;
   let withoutRests = false;
+  let hasFailed = false;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
-    const endpoint = endpoints.follower(performance.now());
+    const nowMs = performance.now();
+    const endpoint = hasFailed ? endpoints.follower(nowMs) : givenEndpoint(endpoints, nowMs);
     const left = new AbortController();
     let isSwitching = false;
     try {
@@ -70,6 +73,7 @@ export async function* readBackup(
       const isOthers = error.reason === "unimplemented" || error.reason === "compacted";
       if (!passes(error) && !(isOthers && attempts < endpoints.urls.length)) throw finalError(error);
       endpoints.failed(endpoint, performance.now());
+      hasFailed = true;
       const afterMs = backoffMs(Math.max(1, attempts), Math.random());
       if (performance.now() + afterMs > untilMs) throw finalError(error);
       await pause(afterMs, ending);
@@ -77,6 +81,21 @@ export async function* readBackup(
       left.abort();
     }
   }
+}
+
+/**
+ * The endpoints of the user in turn, followers first. The URLs that members advertise may be out of reach, such as behind a
+ * tunnel, and a serializable backup is to come from the member that the user chose.
+ */
+function givenEndpoint(endpoints: Endpoints, nowMs: number): Endpoint {
+  let leader: Endpoint | undefined;
+  for (let left = endpoints.urls.length; left > 0; left--) {
+    const endpoint = endpoints.any(nowMs);
+    if (!endpoint.configured) continue;
+    if (endpoint.url !== endpoints.leaderUrl) return endpoint;
+    leader = endpoint;
+  }
+  return leader ?? endpoints.follower(nowMs);
 }
 
 function isLeader(header: ResponseHeader | undefined): boolean {
