@@ -1,10 +1,11 @@
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
 import type { Client } from "./client.ts";
 import { readBackup } from "./read-backup.ts";
-import { clientOf, replica } from "./testing/client-harness.ts";
+import { clientOf, closedUrl, ends, failure, replica } from "./testing/client-harness.ts";
 import type { FakeReplica } from "./testing/fake-replica.ts";
 
 /** The first member leads. Each one puts its id into its answer. */
@@ -73,3 +74,21 @@ test.each([
     expect(await partsOf(client)).toEqual(["begin", expect.any(BigInt)]);
   },
 );
+
+test("without a majority, the error is that of a member that answers, and not of one that is down", async () => {
+  const survivor = await replica({
+    readBackup: () => {
+      throw new ConnectError("no leader confirmed the read", Code.DeadlineExceeded);
+    },
+  });
+  const down = await closedUrl();
+  const { calls } = clientOf([down, survivor]);
+  // The survivor is asked first, and the time is over when the other endpoint has failed.
+  vi.spyOn(calls.endpoints.at(down).connection, "stream").mockImplementation(async () => {
+    vi.spyOn(performance, "now").mockReturnValue(Number.MAX_SAFE_INTEGER);
+    throw new AttemptError("unavailable", "can't connect", { applied: "no" });
+  });
+  ends.push(() => vi.restoreAllMocks());
+  const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
+  expect((await failure(readBackup(calls, {}, options).next())).message).toContain("no leader");
+});

@@ -5,7 +5,7 @@ import {
   type ReadBackupResponse,
 } from "@rstore/proto/rstore/v1/backup";
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
-import { attemptErrorFrom } from "./attempt-error.ts";
+import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { streamMessages } from "./message-stream.ts";
@@ -23,6 +23,11 @@ interface ReadBackupOptions {
   readonly signal: AbortSignal;
 }
 
+interface Failure {
+  readonly error: AttemptError;
+  readonly weight: number;
+}
+
 /**
  * Reads the data of a backup from a follower if there is one. If the replica fails, another one answers from the start:
  * a second `begin` replaces all parts before it. It does not rest, since replicas may go on failing.
@@ -38,11 +43,12 @@ export async function* readBackup(
   /** Before the first answer nobody knows who leads. Reading from the leader would cost the writers most. */
   let maySwitch = endpoints.leaderUrl === undefined && endpoints.urls.length > 1;
   let withoutRests = false;
-  let hasFailed = false;
+  /** The error since the last part that explains most. */
+  let failure: Failure | undefined;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
     const nowMs = performance.now();
-    const endpoint = hasFailed ? endpoints.follower(nowMs) : givenEndpoint(endpoints, nowMs);
+    const endpoint = failure === undefined ? givenEndpoint(endpoints, nowMs) : endpoints.follower(nowMs);
     const left = new AbortController();
     let isSwitching = false;
     try {
@@ -60,6 +66,7 @@ export async function* readBackup(
           if (isSwitching) break;
         }
         attempts = 0;
+        failure = undefined;
         // If this replica fails.
         withoutRests = true;
         yield part;
@@ -73,9 +80,10 @@ export async function* readBackup(
       const isOthers = error.reason === "unimplemented" || error.reason === "compacted";
       if (!passes(error) && !(isOthers && attempts < endpoints.urls.length)) throw finalError(error);
       endpoints.failed(endpoint, performance.now());
-      hasFailed = true;
+      const weight = weightOf(error, endpoint);
+      if (failure === undefined || weight >= failure.weight) failure = { error, weight };
       const afterMs = backoffMs(Math.max(1, attempts), Math.random());
-      if (performance.now() + afterMs > untilMs) throw finalError(error);
+      if (performance.now() + afterMs > untilMs) throw finalError(failure.error);
       await pause(afterMs, ending);
     } finally {
       left.abort();
@@ -96,6 +104,11 @@ function givenEndpoint(endpoints: Endpoints, nowMs: number): Endpoint {
     leader = endpoint;
   }
   return leader ?? endpoints.follower(nowMs);
+}
+
+/** A missing majority explains more than an endpoint that is down, and a given endpoint more than a learned one. */
+function weightOf({ reason }: AttemptError, { configured }: Endpoint): number {
+  return reason === "no-leader" || reason === "deadline-exceeded" ? 2 : Number(configured);
 }
 
 function isLeader(header: ResponseHeader | undefined): boolean {
