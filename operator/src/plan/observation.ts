@@ -124,7 +124,7 @@ export interface Replica {
   readonly restores?: boolean;
   /** Why the process does not run. */
   readonly waiting?: WaitingReason;
-  /** The platform's message for `waiting`. */
+  /** The platform's message for `waiting`, or why a restore that runs has failed before. */
   readonly detail?: string;
 }
 

@@ -29,7 +29,7 @@ export function planRestore(view: View): Outcome {
   if (spec.restores !== true && replica.restores === undefined) return {};
   if (slot?.report.kind !== "silent" && slot?.report.kind !== "blank") return {};
   if (replica.restores === true || replica.deleting) {
-    const waiting = describeWaiting(slot);
+    const waiting = describeWaiting(slot) ?? replica.detail;
     const why = waiting === undefined || waiting === "Starting" ? "" : `: ${waiting}`;
     return { findings: [restoring(`the backup is being restored in slot 0${why}`)] };
   }

@@ -2,7 +2,7 @@ import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import type { Replica, WaitingReason } from "../../plan/observation.ts";
 import { damageExitCodes } from "../outages.ts";
 import { templateHashLabel } from "./names.ts";
-import { blockingInitStatus, replicaStatus, waitingDetail } from "./waiting-detail.ts";
+import { blockingInitStatus, lastRestoreFailure, replicaStatus, waitingDetail } from "./waiting-detail.ts";
 
 const waitingReasons: Readonly<Record<string, WaitingReason>> = {
   ErrImagePull: "ImagePull",
@@ -21,7 +21,8 @@ const waitingReasons: Readonly<Record<string, WaitingReason>> = {
  */
 export function replicaFromPod(pod: V1Pod, claim?: V1PersistentVolumeClaim, wantedClass?: string): Replica {
   const waiting = waitingReason(pod);
-  const detail = waiting === undefined ? undefined : waitingDetail(pod, waiting, claim, wantedClass);
+  const detail =
+    waiting === undefined ? lastRestoreFailure(pod) : waitingDetail(pod, waiting, claim, wantedClass);
   const madeAt = pod.metadata?.creationTimestamp;
   return {
     uid: pod.metadata?.uid ?? "",

@@ -42,6 +42,19 @@ it("says where the key goes when a restore asks for an option", () => {
   );
 });
 
+it("a restore that runs again says why its last attempt failed", () => {
+  const after = (exitCode: number) => {
+    const lastState = { terminated: { exitCode, message: "rstore: can't list s3://b" } };
+    const restore = { name: "restore", state: { running: {} }, started: true, lastState };
+    return replicaFromPod({ ...podWith({}), status: { initContainerStatuses: [restore] } } as V1Pod);
+  };
+  expect(after(1).detail).toBe(
+    "the last attempt failed: it ended with exit code 1: rstore: can't list s3://b",
+  );
+  expect(after(1).waiting).toBeUndefined();
+  expect(after(0).detail).toBeUndefined();
+});
+
 const backOff = { waiting: { reason: "CrashLoopBackOff", message: "back-off 10s restarting failed" } };
 
 describe("the message for a process that does not run", () => {

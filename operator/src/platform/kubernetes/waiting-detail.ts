@@ -39,6 +39,17 @@ export function waitingDetail(
   }
 }
 
+/**
+ * Why a restore that runs has failed before. An attempt that waits for a timeout takes longer than the pause after it, so
+ * Kubernetes seldom shows a crash loop.
+ */
+export function lastRestoreFailure(pod: V1Pod): string | undefined {
+  const { name, state, lastState } = replicaStatus(pod) ?? {};
+  const hasFailed = (lastState?.terminated?.exitCode ?? 0) !== 0;
+  if (name !== restoreContainerName || state?.running === undefined || !hasFailed) return undefined;
+  return `the last attempt failed: ${crashWords(pod)}`;
+}
+
 function initWords({ name, state, lastState }: V1ContainerStatus, waiting: WaitingReason): string {
   const what = `the pod waits for the injected init container ${name}`;
   const ended = waiting === "CrashLoop" ? (state?.terminated ?? lastState?.terminated) : undefined;

@@ -167,6 +167,23 @@ it("says at once why the pod of a new backup can't run, and has patience once th
   expect((await keep({ backup }, 3, first.memory)).findings).toEqual([]);
 });
 
+it("says why the pod of a new backup has ended, while it answers and waits for S3 again", async () => {
+  const said = "rstore: can't list s3://b/demo: timeout";
+  const container = (status: object) => ({
+    containerStatuses: [{ name: "backup", state: { running: {} }, ...status }],
+  });
+  await runPod(container({}));
+  await answer({});
+  const { memory } = await keep({ backup }, 0);
+  expect((await keep({ backup }, 80, memory)).findings).toEqual([]);
+  const ref = { apiVersion: "v1", kind: "Pod", namespace: "shop", name: "demo-backup-x" };
+  const lastState = { terminated: { exitCode: 1, message: said } };
+  await client.mergePatch(ref, { status: container({ lastState, restartCount: 1 }) });
+  expect((await keep({ backup }, 90, memory)).findings).toMatchObject([
+    { reason: "BackupLate", message: expect.stringContaining(`it ended with exit code 1: ${said}`) },
+  ]);
+});
+
 it.each([10, 86_400])(
   "says after a minute why the pod can't run any more, with a backup every %i seconds",
   async (everySeconds) => {

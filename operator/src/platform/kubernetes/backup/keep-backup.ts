@@ -177,11 +177,14 @@ function refOf(store: Store, { apiVersion = "", kind = "" }: KubernetesObject) {
   return { apiVersion, kind, namespace: store.namespace, name: names.backup(store) };
 }
 
-/** Looks for the pod again when it does not answer. */
+/**
+ * Looks for the pod again when it does not answer, or has nothing to report yet. A pod that waits for a timeout of S3 answers
+ * in this way until it ends, and again after its restart.
+ */
 async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
   const { client, store, nowMs } = parts;
   const known = memory.ip === undefined ? undefined : await askBackup(memory.ip);
-  if (known === undefined) {
+  if (known?.newestTime === undefined && known?.problem === undefined) {
     const labelSelector = Object.entries(backupLabels(store))
       .map(([key, value]) => `${key}=${value}`)
       .join(",");
@@ -231,7 +234,8 @@ function findLate(
   const isStuck = problemSinceMs !== undefined && Math.min(nowMs - problemSinceMs, ageMs) >= patienceMs;
   if (!isRefused && !isDown && !isLate && !isStuck) return [];
   const last = newest === undefined ? "there is no backup yet" : `the last good backup is of ${newest}`;
-  return [trouble("BackupLate", report?.problem === undefined ? last : `${last}: ${report.problem}`)];
+  const problem = report?.problem ?? (report?.newestTime === undefined ? failure : undefined);
+  return [trouble("BackupLate", problem === undefined ? last : `${last}: ${problem}`)];
 }
 
 function trouble(reason: Finding["reason"], message: string): Finding {
