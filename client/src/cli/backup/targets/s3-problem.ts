@@ -7,6 +7,9 @@ export function s3Problem(error: unknown): string {
   if (name === "CredentialsProviderError") {
     return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
   }
+  if (name === "TimeoutError" && message.startsWith("@smithy/")) {
+    return "the server does not answer: check its address, and the firewalls on the way";
+  }
   const reason = connectionFailure(error as Error);
   if (reason.includes("trusted authority"))
     return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";

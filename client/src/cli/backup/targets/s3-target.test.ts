@@ -240,3 +240,8 @@ describe("backups in S3", () => {
     expect(server.uploads.size).toBe(0);
   });
 });
+
+it("a timeout of the library for S3 is explained without its name", () => {
+  const message = "@smithy/node-http-handler - the request socket timed out after 2000 ms of inactivity";
+  expect(s3Problem({ name: "TimeoutError", message })).toMatch(/^the server does not answer/);
+});
