@@ -244,7 +244,7 @@ export class Lane {
     return calls.length === 0 ? undefined : tracing.request(batchPath, endpoint.url, calls);
   }
 
-  /** Returns an error if another replica may serve better, for example because this one was removed from the cluster. */
+  /** Returns an error if the next request should go to another replica, for example because this replica was removed. */
   #settle(
     batch: readonly PendingOperation[],
     response: BatchResponse,

@@ -195,7 +195,7 @@ class IdentifiedConnection implements ReplicaConnection {
     return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed));
   }
 
-  /** Waits for a login during a call. The timer also keeps the process running, which an idle socket does not. */
+  /** Waits for a login during a call. The timer keeps the process running while the socket is idle. */
   #logIn(channel: Channel, timeoutMs: number): Promise<Login> {
     const { promise, resolve, reject } = Promise.withResolvers<Login>();
     const timer = setTimeout(() => {
@@ -207,7 +207,7 @@ class IdentifiedConnection implements ReplicaConnection {
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
     const { canFailOver = false } = options;
-    // No other connection may wait for this login, so a member that is cut off must not hold it.
+    // A stream uses one connection at a time. A member that is cut off must fail the login, so that the stream moves on.
     const login = await this.#logins.get(this.#connection, async () => {
       const channel = await this.#connection.open();
       return { call: (path, body, given) => channel.call(path, body, { ...given, canFailOver }) };

@@ -1,4 +1,4 @@
-/** The gauges of `rstore backup create --follow`, with their help. */
+/** The names and help texts of the gauges that `rstore backup create --follow` serves. */
 export const backupMetrics = {
   rstore_backup_newest_timestamp_seconds:
     "Up to when the backups have everything that was written; 0: no attempt of this process has succeeded.",

@@ -198,7 +198,7 @@ function* answerers(
 /** With this prefix, a header over JSON stands for one of gRPC. */
 const metadataPrefix = "grpc-metadata-";
 
-/** Access control reads a token only from headers without the prefix. */
+/** Copies a token from a `Grpc-Metadata-` header to the plain header, which access control reads. */
 function unprefixToken({ headers }: NodeRequest): void {
   for (const name of ["token", "authorization"]) {
     const value = headers[`${metadataPrefix}${name}`];

@@ -124,7 +124,7 @@ export class Forwarder {
     return count;
   }
 
-  /** Fails writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  /** Fails writes at their deadline. A member that is cut off fails a write earlier if its caller can resend it. */
   expire(nowMs: number, isCutOff = false): void {
     for (const batch of this.#sent) {
       const isFormer = batch.answerByMs <= nowMs;

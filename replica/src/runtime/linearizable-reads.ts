@@ -117,7 +117,7 @@ export class LinearizableReads {
     }
   }
 
-  /** Fails reads whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  /** Fails reads at their deadline. A member that is cut off fails a read earlier if its caller tries other members. */
   expire(nowMs: number, isCutOff = false): void {
     if (this.#count === 0) return;
     const late = (read: WaitingRead): boolean =>

@@ -158,7 +158,7 @@ export class Proposals {
     }
   }
 
-  /** Fails writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  /** Fails writes at their deadline. A member that is cut off fails a write earlier if its caller can resend it. */
   expire(nowMs: number, isCutOff = false): void {
     for (const proposed of this.#proposed.values()) {
       for (const write of proposed.flatMap(({ writes }) => writes)) {

@@ -170,7 +170,7 @@ export class WriteQueue {
     this.#dropSettled();
   }
 
-  /** Fails waiting writes whose deadline has passed. If this member is cut off, also those that can go to another one. */
+  /** Fails waiting writes at their deadline. A member that is cut off fails a write earlier if its caller tries other members. */
   expire(nowMs: number, error: () => ReplicaError, isCutOff = false): void {
     for (const write of this.#waiting) {
       const isDue = write.deadlineMs <= nowMs || (isCutOff && canFailOver(write.requests));

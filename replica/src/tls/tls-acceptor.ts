@@ -101,8 +101,8 @@ export const isWithoutIssuer =
   /^(UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT_IN)/;
 
 /**
- * Explains a code of OpenSSL. The code does not say which certificate of the chain has expired, so the dates of the caller's
- * own one are checked first.
+ * Explains a code of OpenSSL. The code does not say which certificate of the chain has expired. So this function first
+ * checks the dates of the caller's certificate.
  */
 function flawText(code: string, { validFromDate, validToDate }: X509Certificate): string {
   const nowMs = Date.now();
