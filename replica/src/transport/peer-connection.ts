@@ -83,6 +83,11 @@ export class PeerConnection {
     return urls.flatMap((url) => hostOf(url) ?? []);
   }
 
+  /** Ends the backoff. Messages are dropped during it, and a lost vote costs an election timeout. */
+  dial(): void {
+    this.#control.dial();
+  }
+
   push(message: Message): void {
     const stream = message.type === "AppendEntries" ? this.#bulk : this.#control;
     stream.push(message);

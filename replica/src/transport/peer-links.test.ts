@@ -7,7 +7,11 @@ import type { PeerHello } from "./types.ts";
 function setUp() {
   const disconnects: MemberId[] = [];
   const closed: string[] = [];
-  const links = new PeerLinks({ disconnected: (peer) => disconnects.push(peer) });
+  const starts: MemberId[] = [];
+  const links = new PeerLinks({
+    disconnected: (peer) => disconnects.push(peer),
+    started: (peer) => starts.push(peer),
+  });
   const inbound = (kind: InboundLink["kind"], incarnation = 1n): InboundLink => ({
     hello: hello(incarnation),
     kind,
@@ -15,7 +19,7 @@ function setUp() {
     ping: async () => true,
     close: () => closed.push(`${kind} ${incarnation}`),
   });
-  return { links, disconnects, closed, inbound };
+  return { links, disconnects, starts, closed, inbound };
 }
 
 function hello(incarnation: bigint): PeerHello {
@@ -31,6 +35,14 @@ function hello(incarnation: bigint): PeerHello {
     ...support,
   };
 }
+
+test("a start is reported once, so that members whose streams fail don't dial each other in a loop", () => {
+  const { links, starts, inbound } = setUp();
+  for (const kind of ["control", "bulk", "control"] as const) links.opened(inbound(kind));
+  expect(starts).toEqual([2n]);
+  links.opened(inbound("control", 2n));
+  expect(starts).toEqual([2n, 2n]);
+});
 
 describe("losses", () => {
   test("of all connections to an ended process are reported once", () => {

@@ -52,15 +52,20 @@ interface PeerRecord {
   refused: { readonly process: PeerProcess; readonly atMs: number } | undefined;
 }
 
+interface LinkReports extends Pick<PeerHandler, "disconnected"> {
+  /** A newer incarnation of the peer has opened its first stream. */
+  started(peer: MemberId): void;
+}
+
 /**
  * The shared state of outgoing connections and the peer port for each peer. Up to four connections join two members and
  * break together when a process is killed. The handler receives one report, for the first of them.
  */
 export class PeerLinks {
-  readonly #handler: Pick<PeerHandler, "disconnected">;
+  readonly #handler: LinkReports;
   readonly #records = new Map<MemberId, PeerRecord>();
 
-  constructor(handler: Pick<PeerHandler, "disconnected">) {
+  constructor(handler: LinkReports) {
     this.#handler = handler;
   }
 
@@ -172,9 +177,11 @@ export class PeerLinks {
     }
     const same = record.inbound.get(link.kind);
     if (same !== undefined) this.#end(record, same, "the peer opened another");
+    const hasStarted = incarnation > record.incarnation;
     record.incarnation = incarnation;
     record.heardAt = addressesHeard(link.hello, link.remoteAddress);
     record.inbound.set(link.kind, link);
+    if (hasStarted) this.#handler.started(from);
     return this.established(from);
   }
 

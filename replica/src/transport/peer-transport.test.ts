@@ -292,6 +292,18 @@ describe("a connection", () => {
     expect(one.handler.disconnects).toEqual([2n]);
   });
 
+  test("to a peer that has restarted does not wait for the backoff, during which votes would be lost", async () => {
+    const one = await network.member(1n, { limits: { backoffMinMs: 3_600_000, backoffMaxMs: 3_600_000 } });
+    const before = await startMember(2n);
+    await join(one, before);
+    const { port } = before.server;
+    await before.close();
+    await until("the loss", () => one.transport.stats()[0]!.connected === false);
+    const after = await network.member(2n, { port, incarnation: 2n });
+    await connect(after, one);
+    await linked(one, after);
+  });
+
   test("moves when the peer's configured address changes", async () => {
     const [one, two] = [await network.member(1n), await network.member(2n)];
     const proxy = await network.proxy(two);

@@ -57,7 +57,10 @@ class Transport implements LinkedPeerTransport {
   #flushScheduled = false;
 
   constructor({ handler, clock, random, limits, logger, dial }: PeerTransportOptions) {
-    this.links = new PeerLinks(handler);
+    this.links = new PeerLinks({
+      disconnected: (peer) => handler.disconnected(peer),
+      started: (peer) => this.#connections.get(peer)?.dial(),
+    });
     this.#logger = logger;
     const bounds = peerLimits(limits);
     this.#parts = {
