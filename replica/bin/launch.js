@@ -24,14 +24,23 @@ export async function launch({ script, source, compiled, runsAnywhere = false })
     const { endWithNpm } = await import("./end-with-npm.js");
     endWithNpm();
   }
-  const program = await programFrom({ script, source, compiled, runsAnywhere });
-  if (program !== undefined) await import(program.href);
+  if (!existsSync(source)) return import(compiled.href);
+  const name = /[^/]+(?=\.js$)/.exec(script)?.[0] ?? "";
+  const program = await programOfCheckout({ name, script, source, runsAnywhere });
+  if (program === undefined) return;
+  try {
+    await import(program.href);
+  } catch (error) {
+    // The checkout was updated after its packages were installed.
+    const missing = /^Cannot find package '(.+?)'/.exec(error?.message)?.[1];
+    if (missing === undefined) throw error;
+    console.error(`${name}: the package ${missing} is not installed: run "npm ci"`);
+    process.exit(1);
+  }
 }
 
 /** Returns undefined if another version of Node.js runs the program. */
-async function programFrom({ script, source, compiled, runsAnywhere }) {
-  if (!existsSync(source)) return compiled;
-  const name = /[^/]+(?=\.js$)/.exec(script)?.[0] ?? "";
+async function programOfCheckout({ name, script, source, runsAnywhere }) {
   const isNew = Boolean(process.features.typescript);
   if (isNew || runsAnywhere) {
     const { compiledSources } = await import("./compiled-sources.js");
