@@ -23,6 +23,9 @@ export const sharedSettings = {
 /** Variables that configure rstore, etcd, S3 or tracing. In a developer's shell they may name a store that is in use. */
 const programVariable = /^(RSTORE|ETCD|ETCDCTL|AWS|OTEL)_/;
 
+/** Git sets these for its hooks. With them, a clone in a temporary folder changes the developer's repository. */
+const repositoryVariable = /^GIT_(DIR|COMMON_DIR|WORK_TREE|INDEX_FILE|OBJECT_DIRECTORY|PREFIX)$/;
+
 /** Variables that steer the tests themselves. */
 const testVariable = new RegExp(
   `^RSTORE_(${[
@@ -47,6 +50,7 @@ function checkNumber(name: string, value: string | undefined): void {
 export function isPassedToTests(name: string): boolean {
   // The first puts colours into the output that tests compare. The second makes clients accept every certificate.
   if (name === "FORCE_COLOR" || name === "NODE_TLS_REJECT_UNAUTHORIZED") return false;
+  if (repositoryVariable.test(name)) return false;
   return !programVariable.test(name) || testVariable.test(name);
 }
 

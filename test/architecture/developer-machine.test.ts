@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
+import { pathToFileURL } from "node:url";
 import { isPassedToTests, prepareTests } from "@rstore/proto/testing/prepare-tests";
 import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -21,6 +22,10 @@ describe("the variables of a developer's shell", () => {
 
   it("don't reach tests if they force colours or switch off the check of certificates", () => {
     expect(["FORCE_COLOR", "NODE_TLS_REJECT_UNAUTHORIZED"].filter(isPassedToTests)).toEqual([]);
+  });
+
+  it("don't reach tests if a hook of Git sets them: a clone in a test would overwrite the developer's index", () => {
+    expect(["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"].filter(isPassedToTests)).toEqual([]);
   });
 
   it.each([
@@ -112,6 +117,20 @@ it("a program says how to get the project's Node.js if npm ran no install script
     cwd: folder,
   });
   expect(String(stderr)).toMatch(/^rstore: .* run "npm rebuild node --ignore-scripts=false", because/);
+  expect(status).toBe(1);
+});
+
+it("a program says to install a package that is missing, as after git pull", () => {
+  const folder = scratchDirectory("pulled");
+  onTestFinished(() => removeScratch(folder));
+  writeFileSync(join(folder, "main.mjs"), 'import "added-later";');
+  const launcher = JSON.stringify(pathToFileURL(join(repositoryRoot, "replica/bin/launch.js")));
+  const script = `const source = new URL("main.mjs", import.meta.url);
+    await (await import(${launcher})).launch({ script: "bin/rstore.js", source });`;
+  // With a hook for modules, the sources run instead of this checkout's bundle.
+  const args = ["--import=node:fs", "--input-type=module", "--eval", script];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: folder });
+  expect(String(stderr)).toBe('rstore: the package added-later is not installed: run "npm ci"\n');
   expect(status).toBe(1);
 });
 

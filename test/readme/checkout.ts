@@ -6,7 +6,7 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 const workspaces = ["proto", "replica", "client", "operator", "charts", "test"];
 
 /** Folders that a clone does not contain. */
-const notCloned = new Set(["node_modules", ".git", ".turbo", ".rstore", "coverage", "dist"]);
+const notCloned = new Set(["node_modules", ".git", ".turbo", ".rstore", ".worktrees", "coverage", "dist"]);
 
 /**
  * Copies the files of this checkout and the result of `npm ci`. External packages are links to those of this checkout.
