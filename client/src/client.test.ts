@@ -266,10 +266,15 @@ describe("retries", () => {
   });
 
   test("a timeout of a write that was sent has an unknown outcome, and the deadline of the call applies", async () => {
-    const fake = await replica({ batch: () => new Promise<undefined>(() => {}) });
+    let hangs = false;
+    const fake = await replica({ batch: () => (hangs ? new Promise<undefined>(() => {}) : undefined) });
     const client = clientOf([fake], { timeoutMs: 60_000 });
+    // The connection and the session are open before the short timeout begins.
+    await client.put("warm", "1");
+    hangs = true;
     const [short, long] = [failure(client.put("a", "1", { timeoutMs: 150 })), client.put("b", "1")];
     expect(await short).toMatchObject({ reason: "deadline-exceeded", outcome: "unknown" });
+    expect((await short).message).toContain("the write may have been applied");
     client.close();
     expect((await failure(long)).outcome).toBe("unknown");
   });
@@ -295,6 +300,7 @@ describe("retries", () => {
     await expect.poll(() => fake.batches.length).toBe(1);
     const queued = await failure(client.put("b", "1", { timeoutMs: 100 }));
     expect(queued).toMatchObject({ reason: "deadline-exceeded", outcome: "not-applied" });
+    expect(queued.message).not.toContain("may have been applied");
     client.close();
     await first;
   });
@@ -308,6 +314,7 @@ describe("retries", () => {
     const queued = failure(client.put("b", "1", { signal: control.signal }));
     control.abort();
     expect(await sent).toMatchObject({ reason: "canceled", outcome: "unknown" });
+    expect((await sent).message).toContain("the write may have been applied");
     expect(await queued).toMatchObject({ reason: "canceled", outcome: "not-applied" });
   });
 });

@@ -11,11 +11,11 @@ import {
 import type { Opened } from "./connection-race.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
-import { RstoreError } from "./errors.ts";
+import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry, endsSession } from "./retry.ts";
+import { decideRetry, endsSession, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import type { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
@@ -81,17 +81,14 @@ export class Lane {
   /** Cancels one call. */
   cancel(pending: PendingOperation, cause: unknown): void {
     if (pending.settled) return;
-    pending.reject(
-      new RstoreError("canceled", "the call was canceled by the caller", {
-        outcome: this.#outcomeOf(pending),
-        cause,
-      }),
-    );
+    pending.reject(this.#unanswered(pending, "canceled", "the call was canceled by the caller", cause));
   }
 
-  /** The outcome of a call that ends without an answer. */
-  #outcomeOf(pending: PendingOperation): "unknown" | "not-applied" {
-    return this.#options.write && (pending.sent || pending.doubtful) ? "unknown" : "not-applied";
+  /** The error of a call that ends without an answer. */
+  #unanswered(pending: PendingOperation, reason: Reason, message: string, cause?: unknown): RstoreError {
+    const mayBeApplied = this.#options.write && (pending.sent || pending.doubtful);
+    if (!mayBeApplied) return new RstoreError(reason, message, { cause });
+    return new RstoreError(reason, `${message}; ${writeAdvice}`, { outcome: "unknown", cause });
   }
 
   #enqueue(pending: PendingOperation): void {
@@ -345,11 +342,7 @@ export class Lane {
     if (pending.settled || pending.deadlineMs > performance.now()) return;
     const elapsed = Math.round(performance.now() - pending.beganMs);
     const before = pending.problem === undefined ? "" : `; the previous attempt failed: ${pending.problem}`;
-    pending.reject(
-      new RstoreError("deadline-exceeded", `no answer within ${elapsed} ms${before}`, {
-        outcome: this.#outcomeOf(pending),
-      }),
-    );
+    pending.reject(this.#unanswered(pending, "deadline-exceeded", `no answer within ${elapsed} ms${before}`));
   }
 }
 

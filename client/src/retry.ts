@@ -55,7 +55,7 @@ export function endsSession({ reason, facts }: AttemptError): boolean {
 
 const backoffFirstMs = 10;
 const backoffMaxMs = 500;
-const writeAdvice = "the write may have been applied: read the key before you write again";
+export const writeAdvice = "the write may have been applied: read the key before you write again";
 /** A replica that serves answers within this time, usually far earlier. */
 const answerMaxMs = 100;
 
