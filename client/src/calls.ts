@@ -25,6 +25,7 @@ const discoverIntervalMs = 30_000;
 /** After a replica was lost: another may have taken its place. */
 const discoverSoonMs = 1_000;
 
+type Discover = (options?: Pick<CallOptions, "signal">) => Promise<unknown>;
 type LaneName = "writes" | "reads" | "serializable";
 type Result = OperationResult["result"];
 type ResultOf<Case extends Result["case"]> =
@@ -44,7 +45,7 @@ export class Calls {
   readonly limits: ClientLimits;
   readonly leases: Leases;
   /** Requests the list of members. */
-  readonly #discover: () => Promise<unknown>;
+  readonly #discover: Discover;
   readonly #lanes: Readonly<Record<LaneName, Lane>>;
   readonly #tracing: ClientTracing | undefined;
   readonly #sessions: WriteSessions | undefined;
@@ -53,7 +54,7 @@ export class Calls {
   #discoveredMs = Number.NEGATIVE_INFINITY;
   #lossesSeen = 0;
 
-  constructor(options: ClientOptions, connect: Connect, discover: () => Promise<unknown>) {
+  constructor(options: ClientOptions, connect: Connect, discover: Discover) {
     const urls = endpointUrls(options.endpoints);
     this.limits = checkedLimits(options);
     this.#discover = discover;
@@ -117,6 +118,11 @@ export class Calls {
   pickRead(options: ReadOptions): (nowMs: number) => Endpoint {
     if (options.consistency === "serializable") return (nowMs) => this.endpoints.any(nowMs);
     return (nowMs) => this.endpoints.forLeader(nowMs);
+  }
+
+  /** Requests the list of members if the client knows only one endpoint. It ignores failures. */
+  async discoverIfAlone(signal: AbortSignal): Promise<void> {
+    if (this.limits.discover && !this.endpoints.areSeveral) await this.#discover({ signal }).catch(() => {});
   }
 
   close(): void {

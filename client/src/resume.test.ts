@@ -41,3 +41,26 @@ test("a scan leaves a replica that sends nothing", async () => {
   await vi.advanceTimersByTimeAsync(6_000);
   expect(await first).toMatchObject({ done: false });
 });
+
+test.each([
+  ["is cut off", Reason.DEADLINE_EXCEEDED],
+  ["has no leader", Reason.NO_LEADER],
+  ["is catching up", Reason.NOT_READY],
+])("a scan goes on at another member if its only endpoint %s", async (_, reason) => {
+  const other = await replica({
+    kv: {
+      rangeStream: async function* () {
+        yield { revision: 1n, keyValues: [{ key: Buffer.from("a") }] };
+      },
+    },
+  });
+  const given = await replica({
+    kv: {
+      rangeStream: () => {
+        throw wireError(reason, Outcome.UNSPECIFIED);
+      },
+    },
+    cluster: { listMembers: () => ({ header: other.header(), members: [{ clientUrl: other.url }] }) },
+  });
+  expect(await clientOf([given], { discover: true }).scan().next()).toMatchObject({ done: false });
+});

@@ -1,7 +1,7 @@
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
-import { RstoreError } from "./errors.ts";
+import { type Reason, RstoreError } from "./errors.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
@@ -11,6 +11,8 @@ const attemptsUsualMax = 16;
 const placeLimits: ReadonlySet<string | undefined> = new Set(["streams_max", "watches_max"]);
 /** A member that already lacks a leader refuses a stream within this time. */
 const refusalMaxMs = 1_000;
+/** Refusals of a member that is cut off or catching up. It can still name the other members. */
+const lagging: ReadonlySet<Reason> = new Set<Reason>(["no-leader", "deadline-exceeded", "not-ready"]);
 
 /** One request of a stream. */
 export interface StreamAttempt {
@@ -67,6 +69,7 @@ export async function* resume<T>(
       const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
       if (isFull || !(passes(error) || isOld)) throw finalError(error);
       endpoints.failed(endpoint, performance.now());
+      if (lagging.has(error.reason)) await calls.discoverIfAlone(given);
     } finally {
       left.abort();
     }

@@ -37,8 +37,8 @@ export class StoreClient extends Keyspace {
 
   /** @internal */
   constructor(options: ClientOptions, connect: Connect) {
-    const calls = new Calls(options, connectFor(options, connect), () =>
-      this.#listMembers({ consistency: "serializable", isBackground: true }, false),
+    const calls = new Calls(options, connectFor(options, connect), (given) =>
+      this.#listMembers({ ...given, consistency: "serializable", isBackground: true }, false),
     );
     super(calls, new KeyScope(new Uint8Array(0)));
     this.#calls = calls;
