@@ -7,6 +7,7 @@ import { type HotCall, hotCall } from "../rpc/client-api.ts";
 import { tracedRead } from "../rpc/traced-read.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
 import type { AccessReads, CallOptions, Logins } from "../runtime/replica-api.ts";
+import { RequestContext } from "../runtime/request-context.ts";
 import { headerFrom } from "./convert.ts";
 import { etcdError, failLogin } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
@@ -75,8 +76,7 @@ class AuthCalls {
       ),
       hotCall(method.authenticate, async ({ name, password }, call) => {
         // Clients give a login little time: a member that is cut off must leave some for another member.
-        for (const request of call.requests ?? []) request.canFailOver = true;
-        const { token } = await this.#logins.login(name, password, call).catch(failLogin);
+        const { token } = await this.#logins.login(name, password, withFailOver(call)).catch(failLogin);
         return create(method.authenticate.output, { header: this.#header(), token });
       }),
     ];
@@ -175,6 +175,16 @@ class AuthCalls {
 }
 
 type MessageOf<Method extends DescMethodUnary> = MessageShape<Method["input"]>;
+
+/** A copy of the call, as if its caller had said that it tries other members. Clients of etcd have no header for this. */
+function withFailOver(call: CallOptions): CallOptions {
+  const requests = (call.requests ?? []).map(({ id, traceParent, span, credentials }) => {
+    const copy = new RequestContext(id, traceParent, span, credentials);
+    copy.canFailOver = true;
+    return copy;
+  });
+  return { ...call, requests };
+}
 
 function userName(name: string): string {
   if (name === "") throw etcdError("userEmpty");
