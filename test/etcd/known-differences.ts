@@ -163,7 +163,7 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     call: "Put, DeleteRange, Txn, Compact at a replica that was removed, is blank or fetches its data anew",
     etcd: "a removed member ends",
-    rstore: "`there is no connection available`; reads say why",
+    rstore: "`there is no connection available`; Range says why",
     reason: "Only after this text does Go's client repeat a write on another member.",
   },
   {

@@ -70,8 +70,16 @@ export function etcdErrorFrom(error: ReplicaError): ConnectError {
   return new ConnectError(`rstore: ${error.message}`, code, undefined, undefined, error);
 }
 
-/** Reasons why this replica can't pass a write on, while another one can. */
-const withoutMember: ReadonlySet<string> = new Set(["member-removed", "not-initialized", "not-ready"]);
+/** Whether a token was signed with an unknown key. All members may refuse it until an administrator stores the key. */
+export function isKeyUnknown({ detail }: ReplicaError): boolean {
+  return detail.subject === "token key";
+}
+
+/** Whether this replica can't serve a call, while another one can. */
+function isOfThisMember(error: ReplicaError): boolean {
+  if (error.reason === "not-ready") return !isKeyUnknown(error);
+  return error.reason === "member-removed" || error.reason === "not-initialized";
+}
 
 /**
  * Throws the error of a write. Go's client repeats a refused write on another member only if the error has this text, which
@@ -79,14 +87,19 @@ const withoutMember: ReadonlySet<string> = new Set(["member-removed", "not-initi
  */
 export function failWrite(thrown: unknown): never {
   if (!(thrown instanceof ReplicaError)) throw thrown;
-  if (!withoutMember.has(thrown.reason) || thrown.outcome !== "not-applied") throw thrown;
+  if (!isOfThisMember(thrown) || thrown.outcome !== "not-applied") throw thrown;
   throw askAnotherMember(thrown);
+}
+
+/** Throws the error of a transaction that only reads. Go's client treats every transaction as a write. */
+export function failReadingTxn(thrown: unknown): never {
+  throw thrown instanceof ReplicaError && isOfThisMember(thrown) ? askAnotherMember(thrown) : thrown;
 }
 
 /** Throws the error of a login. Go's client treats a login as a write, and gives up its watches if the login fails. */
 export function failLogin(thrown: unknown): never {
   if (!(thrown instanceof ReplicaError)) throw thrown;
-  if (!withoutMember.has(thrown.reason) && thrown.reason !== "deadline-exceeded") throw thrown;
+  if (!isOfThisMember(thrown) && thrown.reason !== "deadline-exceeded") throw thrown;
   throw askAnotherMember(thrown);
 }
 

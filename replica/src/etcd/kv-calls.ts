@@ -11,7 +11,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@rstore/proto/etcd/rpc";
-import type { RangeOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
+import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
 import { replicaErrorFromRefusal } from "../rpc/errors.ts";
 import { tracedRead } from "../rpc/traced-read.ts";
@@ -22,7 +22,7 @@ import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
 import { headerFrom } from "./convert.ts";
-import { etcdError, failWrite } from "./errors.ts";
+import { etcdError, failReadingTxn, failWrite } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { rangeOperationFrom } from "./range-operation.ts";
@@ -70,18 +70,20 @@ export class KvCalls {
     checkTxn(request, this.#parts.limits.txnMaxOperations);
     const operation = txnOperationFrom(request);
     if (changedTwice(operation) !== undefined) throw etcdError("duplicateKey");
-    if (onlyReads(operation)) {
-      const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
-      return this.#read(isSerializable, call, async (reader, revision) => {
-        const header = headerFrom(this.#parts.api.answerState());
-        const plan = reader.state.planTxn(operation);
-        if ("reason" in plan) throw replicaErrorFromRefusal(plan);
-        return txnResponse(request, await readPlan(reader, plan, revision), header);
-      });
-    }
+    if (onlyReads(operation)) return this.#readingTxn(request, operation, call).catch(failReadingTxn);
     for (const step of [...operation.success, ...operation.failure]) checkPutKeys(step);
     const result = await this.#writes.one(operation, call).catch(failWrite);
     return txnResponse(request, result, this.#header(result.revision));
+  }
+
+  async #readingTxn(request: TxnRequest, operation: TxnOperation, call: CallOptions): Promise<TxnResponse> {
+    const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
+    return this.#read(isSerializable, call, async (reader, revision) => {
+      const header = headerFrom(this.#parts.api.answerState());
+      const plan = reader.state.planTxn(operation);
+      if ("reason" in plan) throw replicaErrorFromRefusal(plan);
+      return txnResponse(request, await readPlan(reader, plan, revision), header);
+    });
   }
 
   async compact({ revision, physical }: CompactionRequest, call: CallOptions): Promise<CompactionResponse> {

@@ -1,6 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { unknownKey } from "../guard/tokens.ts";
 import { loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
@@ -105,3 +106,11 @@ it.each([permissionDenied(), userUnknown("ann")])(
     await expect(refusedWatch(error, 0n)).rejects.toMatchObject({ reason: "not-ready" });
   },
 );
+
+it("a member with a leader cancels a watch whose token has an unknown key, because clients retry a stream silently", async () => {
+  const error = unknownKey({ issuer: "https://issuer.example" });
+  expect(await refusedWatch(error, 1n)).toMatchObject({
+    value: { canceled: true, cancelReason: expect.stringContaining("rstore access set-issuer") },
+  });
+  await expect(refusedWatch(error, 0n)).rejects.toBe(error);
+});

@@ -12,7 +12,7 @@ import type { WatchEvent } from "../watch/watch.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { LongContext } from "./call-table.ts";
 import { headerFrom, messageFromKeyValue } from "./convert.ts";
-import { etcdError, etcdErrorFrom } from "./errors.ts";
+import { etcdError, etcdErrorFrom, isKeyUnknown } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { keyRangeFrom } from "./key-range.ts";
 
@@ -186,15 +186,21 @@ class WatchSession {
         progress: request.progressNotify,
       });
     } catch (thrown) {
-      // Clients give up a cancelled watch. After a failed stream they try another member, which may be ready.
-      if (!(thrown instanceof ReplicaError) || thrown.reason === "not-ready") throw thrown;
-      if (isOfAccess(thrown) && this.#parts.api.answerState().leaderId === 0n) throw rightsUncertain();
+      if (!(thrown instanceof ReplicaError)) throw thrown;
+      this.#failIfOthersMayAccept(thrown);
       this.#refuse(cancelReasonOf(thrown));
       return;
     }
     const isReady = request.startRevision === 0n ? undefined : pause(EARLIER_EVENTS_AFTER_MS);
     this.#numbers.set(id, number);
     this.#watches.set(number, { id, takesFragments: request.fragment, isCreated: false, isReady });
+  }
+
+  /** Clients give up a cancelled watch and show the reason. They retry a failed stream for ever, and show nothing. */
+  #failIfOthersMayAccept(error: ReplicaError): void {
+    const isLeaderless = this.#parts.api.answerState().leaderId === 0n;
+    if (error.reason === "not-ready" && (isLeaderless || !isKeyUnknown(error))) throw error;
+    if (isOfAccess(error) && isLeaderless) throw rightsUncertain();
   }
 
   #freeId(): bigint {

@@ -127,7 +127,7 @@ function shown(text: string): string {
 }
 
 /** The API server has a new key, which reaches the store a moment later. */
-function unknownKey({ issuer }: Issuer): ReplicaError {
+export function unknownKey({ issuer }: Pick<Issuer, "issuer">): ReplicaError {
   const message = `the token was signed with a key of ${issuer} that the store does not know yet: try again in a moment. Outside of Kubernetes, an administrator must store the new keys with \`rstore access set-issuer\``;
-  return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
+  return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token key" } });
 }
