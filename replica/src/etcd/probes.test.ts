@@ -37,6 +37,13 @@ it("stays live without a leader, and is not ready", () => {
   expect(ask("/readyz?exclude=linearizable_read").status).toBe(200);
 });
 
+it("is not healthy while it knows a leader but has not caught up", () => {
+  const { api, ask } = startProbes();
+  api.notReady = ["has not caught up since its start"];
+  expect(ask("/health")).toMatchObject({ status: 503, body: expect.stringContaining("has not caught up") });
+  expect(ask("/health?serializable=true").status).toBe(200);
+});
+
 it("is not ready as a learner or before it has a cluster", () => {
   const { api, ask } = startProbes();
   api.role = "learner";

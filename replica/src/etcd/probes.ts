@@ -30,7 +30,8 @@ export function createProbes(parts: EtcdParts): ReadonlyMap<string, Probe> {
 function healthAnswer({ api, isFull }: EtcdParts, query: URLSearchParams): PlainAnswer {
   const needsLeader = query.get("serializable") !== "true";
   const needsSpace = !query.getAll("exclude").includes("NOSPACE");
-  let reason = "";
+  const problems = needsLeader ? api.readiness() : [];
+  let reason = problems.length === 0 ? "" : `RANGE ERROR:${problems.join("; ")}`;
   if (needsSpace && isFull()) reason = "ALARM NOSPACE";
   if (needsLeader && api.answerState().leaderId === 0n) reason = "RAFT NO LEADER";
   return jsonAnswer(reason === "" ? 200 : 503, { health: String(reason === ""), reason });
