@@ -43,6 +43,17 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 
+const loginSubject = "login";
+
+/** The time of a call ended while it waited for a login. Nothing else was sent. */
+export function lateLogin(message: string): AttemptError {
+  return new AttemptError("deadline-exceeded", message, { applied: "no", facts: { subject: loginSubject } });
+}
+
+export function isLateLogin({ reason, facts }: RstoreError): boolean {
+  return reason === "deadline-exceeded" && facts.subject === loginSubject;
+}
+
 /** Whether the next attempt should go to another endpoint. A member that is cut off lets calls time out. */
 export function blamesEndpoint({ endpointFailed, reason }: AttemptError, isRepeatable: boolean): boolean {
   return endpointFailed || (isRepeatable && reason === "deadline-exceeded");

@@ -1,4 +1,4 @@
-import { AttemptError } from "./attempt-error.ts";
+import { AttemptError, lateLogin } from "./attempt-error.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 
 /** A connection gets this much time before the client also connects to the next endpoint. */
@@ -81,17 +81,16 @@ export function raceConnections<C extends Contender>(
     end();
     // A retry that began shortly before the deadline must not hide why the earlier attempts failed.
     const known = late.every((endpoint) => endpoint.failure !== undefined) ? late[0]?.failure : undefined;
-    race.reject(
-      refusal ?? known ?? new AttemptError("deadline-exceeded", lateMessage(late), { applied: "no" }),
-    );
+    race.reject(refusal ?? known ?? lateError(late));
   }, timeoutMs);
   startNext();
   return race.promise;
 }
 
 /** A login may wait for a majority of the members, so it can be late at a replica that is connected. */
-function lateMessage(late: readonly Contender[]): string {
+function lateError(late: readonly Contender[]): AttemptError {
   const connected = late.find(({ connection }) => connection.waitsForLogin);
-  if (connected !== undefined) return `the login at ${connected.url} did not end in time`;
-  return `no connection to ${late.map(({ url }) => url).join(", ")} in time`;
+  if (connected !== undefined) return lateLogin(`the login at ${connected.url} did not end in time`);
+  const message = `no connection to ${late.map(({ url }) => url).join(", ")} in time`;
+  return new AttemptError("deadline-exceeded", message, { applied: "no" });
 }

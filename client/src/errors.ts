@@ -13,7 +13,7 @@ export interface ErrorFacts {
   readonly leaderId?: bigint;
   readonly leaderClientUrl?: string;
   readonly leaderPeerUrl?: string;
-  /** The name of the limit or of the invalid field. */
+  /** The name of the limit or of the invalid field. deadline-exceeded: `login` if the call still waited for a login. */
   readonly subject?: string;
   readonly limit?: bigint;
   /**

@@ -1,4 +1,4 @@
-import { AttemptError } from "./attempt-error.ts";
+import { AttemptError, lateLogin } from "./attempt-error.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 
 /** A replica gets this much time before the login is also sent to the next one. */
@@ -39,8 +39,7 @@ export class LoginRace {
   constructor(logIn: Promise<LogIn>, onLogin: (login: Login) => void) {
     this.#onLogin = onLogin;
     this.#deadline = backgroundTimer(raceMaxMs, () => {
-      const message = `the login did not end within ${raceMaxMs} ms`;
-      this.#reject(new AttemptError("deadline-exceeded", message, { applied: "no" }));
+      this.#reject(lateLogin(`the login did not end within ${raceMaxMs} ms`));
     });
     logIn.then(
       (known) => {

@@ -1,5 +1,5 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
-import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
+import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
 import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
@@ -199,7 +199,7 @@ class IdentifiedConnection implements ReplicaConnection {
   #logIn(channel: Channel, timeoutMs: number): Promise<Login> {
     const { promise, resolve, reject } = Promise.withResolvers<Login>();
     const timer = setTimeout(() => {
-      reject(new AttemptError("deadline-exceeded", "the login did not end in time", { applied: "no" }));
+      reject(lateLogin("the login did not end in time"));
     }, timeoutMs);
     this.#logins.get(this.#connection, async () => channel).then(resolve, reject);
     return promise.finally(() => clearTimeout(timer));

@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { isLateLogin } from "../attempt-error.ts";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
 import { RstoreError } from "../errors.ts";
@@ -70,7 +71,7 @@ async function askStatus(
 ): Promise<EndpointResult<ReplicaStatus>> {
   const call = (client: Client) => client.status({ endpoint });
   const asked = await askOne(context, endpoint, call, timeoutMs);
-  if (asked.error?.reason !== "deadline-exceeded" || !asked.error.message.includes("login")) return asked;
+  if (asked.error === undefined || !isLateLogin(asked.error)) return asked;
   const options = { endpoints: [endpoint], timeoutMs, withoutUser: true };
   return { ...(await resultOf(endpoint, () => context.withClient(call, options))), withoutUser: true };
 }
