@@ -37,8 +37,15 @@ export class OutboundQueue {
     return this.#messages.length + this.#offers.length + this.#requests.length;
   }
 
-  /** Returns false if the queue is full. An empty queue accepts a message of any size. */
+  /**
+   * Returns false if the queue is full. An empty queue accepts a message of any size. A message that repeats the last one
+   * replaces it.
+   */
   push(message: Message): boolean {
+    if (repeats(message, this.#messages.at(-1))) {
+      this.#messages.pop();
+      this.#sizeBytes -= this.#sizes.pop()!;
+    }
     const sizeBytes = approximateBytes(message);
     if (this.length >= this.#limits.maxMessages) return false;
     if (this.#sizeBytes > 0 && this.#sizeBytes + sizeBytes > this.#limits.maxBytes) return false;
@@ -94,6 +101,21 @@ export class OutboundQueue {
     this.#messages = this.#messages.slice(end);
     this.#sizes = this.#sizes.slice(end);
   }
+}
+
+/**
+ * Whether `message` carries the entries of `earlier` again. A leader repeats its probe after every heartbeat. On a slow
+ * link the copies would delay the following entries by minutes.
+ */
+function repeats(message: Message, earlier: Message | undefined): boolean {
+  return (
+    message.type === "AppendEntries" &&
+    earlier?.type === "AppendEntries" &&
+    message.term === earlier.term &&
+    message.previousIndex === earlier.previousIndex &&
+    earlier.entries.length > 0 &&
+    message.entries.length >= earlier.entries.length
+  );
 }
 
 function approximateBytes(message: Message): number {

@@ -89,7 +89,7 @@ describe("messages", () => {
     await connect(one, two, proxy.url);
     proxy.bytesPerSecond = 100_000;
     for (let at = 0; at < 300; at++) {
-      one.transport.send([appendEntries(1n, 2n, [200_000])]);
+      one.transport.send([appendEntries(1n, 2n, [200_000], BigInt(at + 1))]);
       await new Promise((resolve) => setImmediate(resolve));
       expect(one.transport.stats()[0]!.queuedBytes.bulk).toBeLessThan(3_500_000);
     }

@@ -250,7 +250,7 @@ test("an unknown address is tried forever with increasing delays, and dropped me
 });
 
 function append(commit: number, sizeBytes = 20): ReturnType<typeof appendEntries> {
-  return { ...appendEntries(1n, 2n, [sizeBytes]), commit: BigInt(commit) } as ReturnType<
+  return { ...appendEntries(1n, 2n, [sizeBytes], BigInt(commit + 1)), commit: BigInt(commit) } as ReturnType<
     typeof appendEntries
   >;
 }
