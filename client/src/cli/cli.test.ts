@@ -300,10 +300,19 @@ describe("the cluster", () => {
     expect(second).toMatchObject({ reachable: false });
   });
 
+  test("top counts a replica once while it replaces the member that had its address", async () => {
+    const members = [1n, 2n].map((id) => ({ id, name: "c", clientUrl: fake.url }));
+    fake.hooks.cluster = { listMembers: () => ({ header: fake.header(), members }) };
+    fake.hooks.maintenance = { status: () => ({ header: fake.header(), role: Role.LEARNER }) };
+    const { stdout } = await rstore(at("top", "--once", "--interval", "1ms"));
+    expect(stdout).toContain("1 of 1 members answer");
+  });
+
   test("status tells how to create a cluster while there is none", async () => {
     fake.hooks.maintenance = { status: () => ({ header: fake.header(), role: Role.UNINITIALIZED }) };
     const { stderr } = await rstore(at("status", "--only"));
     expect(stderr).toContain('run "rstore bootstrap --peer-url http://HOST:4101" once');
+    expect(stderr).toContain("if the cluster exists already, don't");
     expect(stderr).not.toContain("majority");
   });
 

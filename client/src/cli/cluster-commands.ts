@@ -181,6 +181,9 @@ function addStatus(program: Command, io: CliIo): void {
       if (all.every(({ result }) => result?.role === "uninitialized")) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
         context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
+        context.progress(
+          "if the cluster exists already, don't: the new one would have no data. Give --endpoints of its other members, and see docs/guide/standalone.md#a-lost-or-damaged-disk",
+        );
       } else if (isMajorityMissing(all.map(({ result }) => result))) {
         context.progress(
           "fewer than a majority of the members answer, and they know no leader: start the others. If their disks are lost for good, see docs/guide/backup.md#when-the-majority-is-lost-for-good",

@@ -53,8 +53,10 @@ export class Sampler {
     const known = members
       .map((member) => ({ ...member, clientUrl: this.#memberUrl(member.clientUrl) }))
       .filter(({ clientUrl }) => clientUrl !== "");
+    // A member and the one that replaces it on the same host share a URL until the change ends.
+    const replicas = [...new Map(known.map((member) => [member.clientUrl, member])).values()];
     const given = this.#endpoints.map((clientUrl) => ({ name: "", clientUrl, peerUrl: "" }));
-    this.#members = known.length > 0 ? known : given;
+    this.#members = replicas.length > 0 ? replicas : given;
   }
 
   async sample(): Promise<MemberSample[]> {
