@@ -7,6 +7,7 @@ interface Waiting {
   readonly lastState?: V1ContainerState;
   readonly unscheduled?: string;
   readonly limits?: Record<string, string>;
+  readonly image?: string;
 }
 
 function podWith({ state, lastState, unscheduled, limits }: Waiting): V1Pod {
@@ -83,6 +84,18 @@ describe("the message for a process that does not run", () => {
     expect(detailOf({ state: pauses })).toBe(`registry.example/rstore:9: ${why}`);
   });
 
+  it("has the cause of a failed pull, which containerd names after several copies of the image's name", () => {
+    const digest = `sha256:${"3549ed469096".padEnd(64, "0")}`;
+    const name = `"registry.example/rstore@${digest}"`;
+    const message =
+      `rpc error: code = Unknown desc = failed to pull and unpack image ${name}: failed to resolve reference ${name}: ` +
+      `pulling from host registry.example failed with status code [manifests ${digest}]: 401 Unauthorized`;
+    expect(detailOf({ state: { waiting: { reason: "ErrImagePull", message } } })).toBe(
+      "registry.example/rstore:9: pulling from host registry.example failed with status code " +
+        "[manifests sha256:3549ed469096…]: 401 Unauthorized",
+    );
+  });
+
   it("has the memory limit that was exceeded", () => {
     const lastState = { terminated: { exitCode: 137, reason: "OOMKilled" } };
     expect(detailOf({ state: backOff, lastState, limits: { memory: "64Mi" } })).toMatch(
@@ -138,9 +151,14 @@ describe("an injected init container", () => {
     ],
     [
       "without an image",
-      { state: { waiting: { reason: "ErrImagePull", message: "no mesh:1" } } },
+      {
+        image: "mesh:1",
+        state: {
+          waiting: { reason: "ErrImagePull", message: 'failed to pull and unpack image "mesh:1": 401' },
+        },
+      },
       "ImagePull",
-      `${waits}: no mesh:1`,
+      `${waits}: mesh:1: 401`,
     ],
     ["that runs", { state: { running: {} } }, "Starting", undefined],
     ["that waits for the volumes", { state: initializing }, "Starting", undefined],

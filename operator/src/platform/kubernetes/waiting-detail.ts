@@ -29,7 +29,7 @@ export function waitingDetail(
     case "Unschedulable":
       return schedulerWords(pod, claim, wantedClass);
     case "ImagePull":
-      return imageWords(pod);
+      return imageWords(replicaStatus(pod)?.state, containerOf(pod)?.image);
     case "CrashLoop":
       return crashWords(pod);
     case "ConfigurationError":
@@ -50,11 +50,11 @@ export function lastRestoreFailure(pod: V1Pod): string | undefined {
   return `the last attempt failed: ${crashWords(pod)}`;
 }
 
-function initWords({ name, state, lastState }: V1ContainerStatus, waiting: WaitingReason): string {
+function initWords({ name, image, state, lastState }: V1ContainerStatus, waiting: WaitingReason): string {
   const what = `the pod waits for the injected init container ${name}`;
   const ended = waiting === "CrashLoop" ? (state?.terminated ?? lastState?.terminated) : undefined;
   if (ended !== undefined) return `${what}, which ended with exit code ${ended.exitCode}`;
-  const said = cut(state?.waiting?.message);
+  const said = waiting === "ImagePull" ? imageWords(state, image) : cut(state?.waiting?.message);
   return said === undefined ? what : `${what}: ${said}`;
 }
 
@@ -96,11 +96,17 @@ function classWords(name: string): string {
   return name === "" ? "without a storage class" : `of storage class ${name}`;
 }
 
-/** The kubelet alternates between the error and a message about its retry. */
-function imageWords(pod: V1Pod): string {
-  const image = containerOf(pod)?.image ?? "?";
-  const said = replicaStatus(pod)?.state?.waiting?.message ?? "";
-  const why = said.replace(/^Back-off pulling image "[^"]*"(?:: )?/, "").replace(/^ErrImagePull: /, "");
+/**
+ * The kubelet alternates between the error and a message about its retry. The cause comes last, after repetitions of the
+ * image's name that would leave no room for it.
+ */
+function imageWords(state: V1ContainerState | undefined, image = "?"): string {
+  const why = (state?.waiting?.message ?? "")
+    .replace(/^Back-off pulling image "[^"]*"(?:: )?/, "")
+    .replace(/^ErrImagePull: /, "")
+    .replace(/^rpc error: code = \w+ desc = /, "")
+    .replace(/failed to (?:pull and unpack image|resolve reference) "[^"]*": /g, "")
+    .replace(/(sha256:[0-9a-f]{12})[0-9a-f]{52}/g, "$1…");
   return why === "" ? image : `${image}: ${cut(why)}`;
 }
 
