@@ -1,6 +1,9 @@
+import { copyFileSync, cpSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { renderChart } from "./chart.ts";
+import { scratchDirectory } from "../cluster/reaper.ts";
+import { chartFolder, helm, renderChart } from "./chart.ts";
 
 interface Rendered {
   readonly kind: string;
@@ -109,5 +112,19 @@ describe("the rendered chart", () => {
       named(await render("one", { topologySpreadConstraints }), "Deployment", "rstore").spec!.template!.spec;
     expect((await specWith([constraint])).topologySpreadConstraints).toEqual([constraint]);
     expect(await specWith([])).not.toHaveProperty("topologySpreadConstraints");
+  });
+
+  it("has nothing of the copies that editors and merge tools leave", async () => {
+    const folder = scratchDirectory("chart");
+    cpSync(chartFolder, folder, { recursive: true });
+    const copies = [
+      ...["~", ".bak", ".save", ".tmp", ".orig", ".rej"].map((suffix) => `rbac.yaml${suffix}`),
+      ...["BACKUP", "BASE", "LOCAL", "REMOTE"].map((side) => `rbac_${side}_123.yaml`),
+      "#rbac.yaml#",
+    ];
+    const templates = join(folder, "templates");
+    for (const copy of copies) copyFileSync(join(templates, "rbac.yaml"), join(templates, copy));
+    const sources = async (chart: string) => (await helm("template", chart)).match(/^# Source: .*/gm);
+    expect(await sources(folder)).toEqual(await sources(chartFolder));
   });
 });
