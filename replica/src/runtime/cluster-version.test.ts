@@ -81,8 +81,10 @@ describe("members that hold the cluster version back", () => {
       members: [1n, 2n, 3n].map(heard),
       leavers: [heard(4n)],
     };
+    const readiness = { isCaughtUp: true };
     const member = {
       id: 1n,
+      readiness,
       node: { configuration: status.configuration, status: () => status },
       machine: { applier: { clusterVersion: 1 } },
       record: (id: bigint) => ({ name: `r${id}` }),
@@ -93,7 +95,7 @@ describe("members that hold the cluster version back", () => {
     const silence = (id: bigint): void => {
       for (const one of [...status.members, ...status.leavers]) if (one.id === id) one.recentActive = false;
     };
-    return { versions, version, silence };
+    return { versions, version, silence, readiness };
   }
 
   test("do not exist if all members support it", () => {
@@ -122,6 +124,16 @@ describe("members that hold the cluster version back", () => {
     const { version, silence } = setUp();
     silence(4n);
     expect(version.waitsFor()).toEqual([expect.stringMatching(/^member r4 .* was removed .* 30 s$/)]);
+  });
+
+  test("are not named by a member that has not caught up, because the version may have risen", () => {
+    const { versions, version, readiness } = setUp();
+    readiness.isCaughtUp = false;
+    versions.disconnected(2n);
+    expect(version.refusal({ version: 2, feature: "leases" })).toMatchObject({
+      reason: "not-ready",
+      message: expect.stringContaining("has not caught up"),
+    });
   });
 
   test("are named in the error for a feature that needs it", () => {

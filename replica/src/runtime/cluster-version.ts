@@ -16,7 +16,7 @@ import { type PeerVersions, unsupportedVersion } from "./peer-versions.ts";
 import { ReplicaError } from "./replica-api.ts";
 
 type Parts = Pick<MemberParts, "versions" | "clock" | "limits" | "log" | "failed"> & {
-  readonly member: Pick<Member, "id" | "node" | "machine" | "loop" | "peers" | "record">;
+  readonly member: Pick<Member, "id" | "node" | "machine" | "loop" | "peers" | "record" | "readiness">;
 };
 
 /** A member that prevents a cluster version, and the reason. */
@@ -91,10 +91,14 @@ export class ClusterVersion {
     if (refusal !== undefined) throw refusal;
   }
 
-  /** The error that {@link expect} throws. */
+  /** The error that {@link expect} throws. A member that has not caught up may know an old version and old members. */
   refusal(needed: NeededVersion | undefined): ReplicaError | undefined {
     if (needed === undefined || this.applied >= needed.version) return undefined;
     const { version, feature } = needed;
+    if (!this.#parts.member.readiness.isCaughtUp) {
+      const message = `${feature}: this member has not caught up with a leader: ask another one, or wait`;
+      return new ReplicaError("not-ready", message, { outcome: "not-applied" });
+    }
     const holders = this.describeHolders(version);
     // This happens after a start and after the last old replica was replaced. Callers should retry.
     const isRising = holders.length === 0;
@@ -108,9 +112,10 @@ export class ClusterVersion {
 
   /** Waits until the version is applied, a member turns out not to support it, or it takes too long. */
   async waitFor(version: number, deadlineMs: number): Promise<void> {
-    const { clock, limits } = this.#parts;
+    const { clock, limits, member } = this.#parts;
     const endMs = Math.min(deadlineMs, clock.nowMs() + limits.clusterVersionWaitMs);
-    while (this.applied < version && clock.nowMs() < endMs && this.describeHolders(version).length === 0) {
+    const mayRise = (): boolean => !member.readiness.isCaughtUp || this.describeHolders(version).length === 0;
+    while (this.applied < version && clock.nowMs() < endMs && mayRise()) {
       await new Promise<void>((resolve) => {
         clock.after(limits.clusterVersionCheckMs, resolve);
       });
