@@ -53,6 +53,15 @@ test("a read whose deadline passes at a former leader goes to another member", a
   expect(await client.getText("a")).toBe("1");
 });
 
+test("a read whose last attempt times out reports that the member was not ready before", async () => {
+  const reasons = [Reason.NOT_READY];
+  const listMembers = () => {
+    throw wireError(reasons.pop() ?? Reason.DEADLINE_EXCEEDED, Outcome.UNSPECIFIED);
+  };
+  const client = clientOf([await replica({ cluster: { listMembers } })]);
+  expect(await failure(client.listMembers({ timeoutMs: 2_000 }))).toMatchObject({ reason: "not-ready" });
+});
+
 test("a new client that reaches only a member that is cut off learns the others from it", async () => {
   const leader = await replica();
   leader.leaderClientUrl = leader.url;

@@ -7,7 +7,7 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
-import { attemptErrorFrom, blamesEndpoint, namedAttemptError } from "./attempt-error.ts";
+import { type AttemptError, attemptErrorFrom, blamesEndpoint, namedAttemptError } from "./attempt-error.ts";
 import { checkedTimeoutMs } from "./call-options.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
@@ -84,6 +84,8 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const beganMs = performance.now();
   const deadlineMs = beganMs + options.timeoutMs;
   let doubtful = false;
+  /** Why a member was not ready for a read. It says more than the timeout of a last, short attempt. */
+  let refusal: AttemptError | undefined;
   for (let attempts = 1; ; attempts++) {
     throwIfCanceled(options, doubtful);
     const nowMs = performance.now();
@@ -121,12 +123,14 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       const hasFailed = blamesEndpoint(error, isRepeatable(options));
       if (hasFailed && endpoint !== undefined) endpoints.failed(endpoint, failedMs, failure);
       endpoints.observeError(error.facts);
+      if (error.reason !== "deadline-exceeded")
+        refusal = !options.write && error.reason === "not-ready" ? error : undefined;
       const decision = decideRetry({
         write: options.write,
         once: isRepeatable(options),
         doubtful,
         unknownAdvice: options.unknownAdvice,
-        error,
+        error: refusal ?? error,
         attempts,
         elapsedMs: failedMs - beganMs,
         remainingMs: deadlineMs - failedMs,

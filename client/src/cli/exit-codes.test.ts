@@ -24,6 +24,11 @@ it("a revision that is not reached is not reported as a missing majority", () =>
   expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer"))).toMatch(/a majority/);
 });
 
+it("a member that catches up is not reported as a missing majority", () => {
+  const behind = new RstoreError("deadline-exceeded", "ask another one", { facts: { subject: "lag" } });
+  expect(adviceFrom(behind)).toBeUndefined();
+});
+
 it("advice refers to the logs of the replicas by the request id", () => {
   const lost = new RstoreError("outcome-unknown", "no answer", { facts: { requestId: "3f9a1c2b00-1a" } });
   expect(adviceFrom(lost)).toMatch(/request 3f9a1c2b00-1a\.$/);

@@ -104,7 +104,7 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";
       }
-      return majorityAdvice;
+      return error.facts.subject === "lag" ? undefined : majorityAdvice;
     case "no-leader":
     case "no-quorum":
       return majorityAdvice;
