@@ -34,7 +34,8 @@ export class LinearizableReads {
   #nextRequestId = 1n;
   #count = 0;
   #closed: ReplicaError | undefined;
-  #hasServed = false;
+  /** True until a read is served, and again when the member needs a snapshot. */
+  #isCatchingUp = true;
 
   /** `nowMs` may use any clock, because only differences matter. */
   constructor(limits: RuntimeLimits, nowMs: () => number = () => 0, metrics: RuntimeMetrics = noMetrics) {
@@ -106,12 +107,16 @@ export class LinearizableReads {
     }
   }
 
+  fellBehind(): void {
+    this.#isCatchingUp = true;
+  }
+
   /** Serves reads whose index is applied. */
   serve(appliedIndex: bigint): void {
     for (const [requestId, round] of this.#rounds) {
       if (round.index === undefined || round.index > appliedIndex) continue;
       this.#rounds.delete(requestId);
-      this.#hasServed = true;
+      this.#isCatchingUp = false;
       this.#metrics.readDuration.observe((this.#nowMs() - round.sinceMs) / 1000);
       for (const read of round.reads) this.#settle(read, undefined);
     }
@@ -129,8 +134,8 @@ export class LinearizableReads {
     for (const [requestId, { reads, index, confirmedMs }] of this.#rounds) {
       const lateError = index === undefined ? expiredError : () => behindError("deadline-exceeded");
       for (const read of reads) if (late(read)) this.#settle(read, lateError());
-      // A new member may need minutes to receive the data. Its callers can ask another one meanwhile.
-      if (this.#hasServed || this.#nowMs() - confirmedMs < this.#limits.catchUpAskMs) continue;
+      // A member that catches up may need minutes to receive the data. Its callers can ask another one meanwhile.
+      if (!this.#isCatchingUp || this.#nowMs() - confirmedMs < this.#limits.catchUpAskMs) continue;
       this.#rounds.delete(requestId);
       for (const read of reads) this.#settle(read, behindError("not-ready"));
     }
@@ -161,5 +166,6 @@ function expiredError(): ReplicaError {
 }
 
 function behindError(reason: "deadline-exceeded" | "not-ready"): ReplicaError {
-  return new ReplicaError(reason, "this member has not caught up with the leader: ask another one, or wait");
+  const message = "this member has not caught up with the leader: ask another one, or wait";
+  return new ReplicaError(reason, message, { detail: { subject: "lag" } });
 }

@@ -1,4 +1,5 @@
 import type { SnapshotMetadata } from "../raft/types.ts";
+import type { SnapshotOffer } from "../transport/types.ts";
 import type { Member } from "./member.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
@@ -36,6 +37,11 @@ export class MemberSnapshots {
         member.loop.run(() => member.loop.run(() => this.receiver.releaseUnlessTaken()));
       },
     });
+  }
+
+  offered(offer: SnapshotOffer): void {
+    this.#member.readiness.snapshotOffered();
+    this.receiver.offered(offer);
   }
 
   /** Installs a received snapshot after `previous`. `installed` is called as soon as the new state is in place. */

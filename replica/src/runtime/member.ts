@@ -98,7 +98,8 @@ export class Member {
     this.watches = new WatchDesk({
       ...parts,
       machine: this.machine,
-      isStale: () => this.readiness.isLeaderlessFor(limits.leaderlessTimeouts * electionTimeoutMs),
+      isLeaderless: () => this.readiness.isLeaderlessFor(limits.leaderlessTimeouts * electionTimeoutMs),
+      needsSnapshot: () => this.readiness.needsSnapshot,
     });
     this.peers = new PeerDirectory(this.id, (peers) => transport.setPeers(peers), limits, parts.versions);
     this.#waiters = new MemberWaiters({

@@ -109,9 +109,7 @@ test("a snapshot that a recovery had requested does not reach the member that st
   const recovering: boolean[] = [];
   const offered: boolean[] = [];
   const recovery = { offered: (offer: SnapshotOffer) => recovering.push(offer.requested) };
-  const member = {
-    snapshots: { receiver: { offered: (offer: SnapshotOffer) => offered.push(offer.requested) } },
-  };
+  const member = { snapshots: { offered: (offer: SnapshotOffer) => offered.push(offer.requested) } };
   const identity = () => ({ memberId: 2n });
   const offer = (requested: boolean) => ({ requested }) as SnapshotOffer;
   deskWith({ identity, recovery } as unknown as Lifecycle).receiveSnapshotOffer(offer(true), hello);

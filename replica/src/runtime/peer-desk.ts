@@ -155,7 +155,7 @@ export class PeerDesk implements PeerHandler {
     recovery?.offered(offer);
     // A running member takes the sender of an offer for its leader, and this one was meant for the recovery before it.
     if (offer.requested) return;
-    if (member !== undefined) member.snapshots.receiver.offered(offer);
+    if (member !== undefined) member.snapshots.offered(offer);
     else this.#lifecycle.join(hello.clusterId, { memberId: hello.from, peerUrl: hello.peerUrl });
   }
 

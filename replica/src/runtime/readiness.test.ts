@@ -15,7 +15,7 @@ let readiness: Readiness;
 
 beforeEach(() => {
   clock = new ManualClock();
-  reads = new LinearizableReads(limits);
+  reads = new LinearizableReads(limits, () => clock.nowMs());
   readiness = new Readiness({ clock, limits, reads });
 });
 
@@ -55,6 +55,26 @@ test("a read that could not be confirmed is repeated", async () => {
   reads.expire(clock.nowMs());
   await clock.settle();
   expect(ask()).toHaveLength(1);
+});
+
+test("a running member that is offered a snapshot is not ready until it has caught up again", async () => {
+  await catchUp();
+  readiness.snapshotOffered();
+  expect(readiness.problems(leaderlessMs)).toEqual(["is behind the leader, and catches up by a snapshot"]);
+  expect(readiness.isCaughtUp).toBe(false);
+  await catchUp();
+  expect(readiness.problems(leaderlessMs)).toEqual([]);
+});
+
+test("a member that needs a snapshot sends readers to other members long before their deadline", async () => {
+  await catchUp();
+  readiness.snapshotOffered();
+  const read = reads.add(Number.POSITIVE_INFINITY, () => {}).catch((error: unknown) => error);
+  for (const requestId of ask()) reads.confirmed([{ requestId, index: 900n }]);
+  await clock.advance(limits.catchUpAskMs);
+  reads.expire(clock.nowMs());
+  expect(reads.pending).toBe(0);
+  expect(await read).toMatchObject({ reason: "not-ready" });
 });
 
 test("an election does not make a member unready, but three election timeouts without a leader do (C4)", async () => {

@@ -13,6 +13,7 @@ interface ReadinessParts {
 export class Readiness {
   readonly #parts: ReadinessParts;
   #caughtUp: "no" | "asking" | "yes" = "no";
+  #needsSnapshot = false;
   /** Undefined while a leader is known. */
   #leaderlessSinceMs: number | undefined;
 
@@ -27,6 +28,18 @@ export class Readiness {
 
   get isCaughtUp(): boolean {
     return this.#caughtUp === "yes";
+  }
+
+  /** Whether the member was offered a snapshot, and has not caught up since. */
+  get needsSnapshot(): boolean {
+    return this.#needsSnapshot;
+  }
+
+  /** The leader no longer has the entries that this member lacks. */
+  snapshotOffered(): void {
+    this.#needsSnapshot = true;
+    this.#parts.reads.fellBehind();
+    if (this.#caughtUp === "yes") this.#caughtUp = "no";
   }
 
   leaderIs(leader: MemberId): void {
@@ -44,6 +57,7 @@ export class Readiness {
       .then(
         () => {
           this.#caughtUp = "yes";
+          this.#needsSnapshot = false;
         },
         () => {
           this.#caughtUp = "no";
@@ -61,7 +75,8 @@ export class Readiness {
   problems(leaderlessMs: number): readonly string[] {
     const problems: string[] = [];
     if (this.isLeaderlessFor(leaderlessMs)) problems.push("no leader is known");
-    if (!this.isCaughtUp) problems.push("has not caught up since its start");
+    if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");
+    else if (!this.isCaughtUp) problems.push("has not caught up since its start");
     return problems;
   }
 }

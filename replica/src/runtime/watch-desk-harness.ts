@@ -22,10 +22,12 @@ export class DeskHarness {
     limits,
     metrics: noMetrics,
     machine: { store: this.store },
-    isStale: () => this.isStale,
+    isLeaderless: () => this.isLeaderless,
+    needsSnapshot: () => this.needsSnapshot,
     failed: (error) => this.failures.push(error),
   });
-  isStale = false;
+  isLeaderless = false;
+  needsSnapshot = false;
 
   async put(key = "k"): Promise<void> {
     this.store.put({ ...anyPut(), key: Buffer.from(key) });

@@ -15,19 +15,22 @@ beforeEach(() => {
   harness = new DeskHarness();
 });
 
-test("progress is reported at each interval, but not by a member that may lack changes", async () => {
-  const { clock, desk } = harness;
-  const outputs = collect(desk.open(request()));
-  await clock.idle(2500);
-  expect(outputs).toEqual(["1 from 2", "progress 1", "progress 1"]);
-  harness.isStale = true;
-  await clock.idle(5000);
-  await harness.put();
-  expect(outputs.slice(3)).toEqual(["1: 2=k"]);
-  harness.isStale = false;
-  await clock.idle(1000);
-  expect(outputs.slice(4)).toEqual(["progress 2"]);
-});
+test.each(["isLeaderless", "needsSnapshot"] as const)(
+  "progress is reported at each interval, but not while a member %s",
+  async (state) => {
+    const { clock, desk } = harness;
+    const outputs = collect(desk.open(request()));
+    await clock.idle(2500);
+    expect(outputs).toEqual(["1 from 2", "progress 1", "progress 1"]);
+    harness[state] = true;
+    await clock.idle(5000);
+    await harness.put();
+    expect(outputs.slice(3)).toEqual(["1: 2=k"]);
+    harness[state] = false;
+    await clock.idle(1000);
+    expect(outputs.slice(4)).toEqual(["progress 2"]);
+  },
+);
 
 test("if a watch can't read the store, the process exits, but not because of an uncaught exception (B7)", async () => {
   const damage = new Error("a record is damaged");

@@ -15,8 +15,9 @@ interface WatchDeskParts {
   readonly limits: RuntimeLimits;
   readonly metrics: RuntimeMetrics;
   readonly machine: Pick<StateMachine, "store">;
-  /** Whether this member may lack new changes. */
-  readonly isStale: () => boolean;
+  /** Whether this member has had no leader for three election timeouts. */
+  readonly isLeaderless: () => boolean;
+  readonly needsSnapshot: () => boolean;
   /** Called if the store can't be read. The process must exit then. */
   readonly failed: (error: unknown) => void;
 }
@@ -133,11 +134,16 @@ export class WatchDesk {
     }
   }
 
+  /** Whether this member may lack new changes. It reports no progress then, so that clients move to another one. */
+  get #isStale(): boolean {
+    return this.#parts.isLeaderless() || this.#parts.needsSnapshot();
+  }
+
   #tellProgress(stream: OpenStream, intervalMs: number): void {
-    const { clock, machine, isStale } = this.#parts;
+    const { clock, machine } = this.#parts;
     stream.cancelTimer = clock.after(intervalMs, () => {
       this.#watches.follow(machine.store);
-      if (!isStale()) this.#reportProgress(stream);
+      if (!this.#isStale) this.#reportProgress(stream);
       this.#tellProgress(stream, intervalMs);
     });
   }
@@ -166,7 +172,7 @@ export class WatchDesk {
    * sooner than with repeated requests, because a stream has rarely caught up at the moment of a request.
    */
   #answerProgress(): void {
-    if (this.#asking.size === 0 || this.#parts.isStale()) return;
+    if (this.#asking.size === 0 || this.#isStale) return;
     for (const stream of this.#asking) {
       const revision = this.#watches.caughtUpThrough(stream.call);
       if (revision === undefined) continue;
@@ -177,7 +183,7 @@ export class WatchDesk {
 
   /** Called at the end of a turn, when the store may have new revisions. */
   turnEnded(): void {
-    if (this.#parts.isStale()) this.#endWithoutLeader();
+    if (this.#parts.isLeaderless()) this.#endWithoutLeader();
     if (this.#watches.size === 0) return;
     const { store } = this.#parts.machine;
     this.#watches.follow(store);
