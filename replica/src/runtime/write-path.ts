@@ -75,9 +75,10 @@ export class WritePath {
   #expire(nowMs: number): void {
     const { queue, proposals, notLeaderError } = this.#parts;
     const isCutOff = this.#parts.isCutOff();
-    queue.expire(nowMs, () => (this.#leader === NO_MEMBER ? notLeaderError() : expiredError()), isCutOff);
     proposals.expire(nowMs, isCutOff);
     this.#forwarder.expire(nowMs, isCutOff);
+    // The queue comes last, because the others return writes of sessions to it. These would be sent again in every turn.
+    queue.expire(nowMs, () => (this.#leader === NO_MEMBER ? notLeaderError() : expiredError()), isCutOff);
   }
 
   close(error: ReplicaError): void {
