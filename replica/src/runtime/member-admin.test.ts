@@ -47,6 +47,42 @@ describe("a membership change", () => {
   });
 });
 
+describe("while members catch up by a snapshot", () => {
+  /** A leader with the voters 1, 2 and 3 and the learner 4. Its core accepts every change. */
+  function leaderWith(behind: readonly bigint[]): Member {
+    const ids = [1n, 2n, 3n, 4n];
+    const configuration = { ...EMPTY_CONFIGURATION, voters: [1n, 2n, 3n], learners: [4n] };
+    const members = ids.map((id) => ({
+      id,
+      recentActive: true,
+      state: behind.includes(id) ? "snapshot" : "replicate",
+    }));
+    return {
+      ...leaderThatApplied(20n, new Map()),
+      records: ids.map((id) => ({ ...change.target[0], id, joinedIndex: 1n })),
+      node: {
+        configuration: { index: 20n, configuration },
+        status: () => ({ lastIndex: 20n, members }),
+        proposeConfiguration: () => ({ ok: true, index: 21n }),
+      },
+      clusterVersion: { askNewcomers: async () => {}, inForce: 1 },
+      awaitChange: () => Promise.reject({ reason: "proposed" }),
+    } as unknown as Member;
+  }
+
+  it.each([
+    ["a learner that catches up gets no vote", [4n], [1n, 2n, 3n, 4n], "learner-not-ready"],
+    ["a voter stays if the majority would need one of them", [3n], [1n, 3n], "quorum-at-risk"],
+    ["a voter that catches up can be removed", [3n], [1n, 2n], "proposed"],
+    ["a voter can be replaced if the others have a majority", [3n], [1n, 3n, 4n], "proposed"],
+    ["a learner can be removed", [3n, 4n], [1n, 2n, 3n], "proposed"],
+  ])("%s", async (_, behind, voters, reason) => {
+    const target = voters.map((id) => ({ ...change.target[0]!, id, kind: "voter" as const }));
+    const changed = changeMembership(leaderWith(behind), { ...change, target }, { deadlineMs: 1000 });
+    await expect(changed).rejects.toMatchObject({ reason });
+  });
+});
+
 it.each([
   [{ reason: "not-a-voter" }, "member 0000000000000007 has no vote, or is about to lose it: choose a voter"],
   [{ reason: "transferring", target: 8n }, "a transfer to member 0000000000000008 is in progress: try again"],

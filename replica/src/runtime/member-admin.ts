@@ -6,7 +6,7 @@ import type { TransferRefusal } from "../raft/transfer.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
-import { changeRefusalError, memberKind, recordsForTarget } from "./membership.ts";
+import { changeRefusalError, memberKind, recordsForTarget, refuseDuringSnapshot } from "./membership.ts";
 import {
   type CallOptions,
   type Invitation,
@@ -61,12 +61,14 @@ export async function changeMembership(
     refuseRemoved(member, target);
     for (const { memberId } of newcomersOf(member, target)) member.clusterVersion.refuseNewcomer(memberId);
     const current = member.node.configuration.configuration;
-    const joinedIndex = member.node.status().lastIndex + 1n;
-    const records = recordsForTarget(member.records, current, target, joinedIndex);
+    const { lastIndex, members } = member.node.status();
+    const records = recordsForTarget(member.records, current, target, lastIndex + 1n);
+    const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
+    refuseDuringSnapshot(members, current, voters);
     const invitations = change.invitations ?? decodeInvitations(current.context);
     if (invitations.length > 0) member.clusterVersion.expect(TRANSACTIONS_VERSION, "an invitation");
     const result = member.node.proposeConfiguration(change.expectedIndex, {
-      voters: target.filter(({ kind }) => kind === "voter").map(({ id }) => id),
+      voters,
       learners: target.filter(({ kind }) => kind === "learner").map(({ id }) => id),
       context: encodeMemberRecords(records, member.clusterVersion.inForce, invitations),
     });

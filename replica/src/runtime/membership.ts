@@ -1,5 +1,6 @@
 import { formatId } from "@rstore/proto/words/ids";
 import { membersOf } from "../raft/confchange/configuration.ts";
+import type { MemberStatus } from "../raft/status.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
 import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
@@ -75,6 +76,29 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
       { outcome: "not-applied", detail: { subject: "members" } },
     );
   }
+}
+
+/**
+ * A member that receives a snapshot answers heartbeats, and may lack only a few entries, so the core counts it as live.
+ * But it acknowledges nothing until the snapshot has arrived. No write is committed while a majority needs it.
+ */
+export function refuseDuringSnapshot(
+  progress: readonly Pick<MemberStatus, "id" | "state" | "recentActive">[],
+  current: Pick<Configuration, "voters">,
+  voters: readonly MemberId[],
+): void {
+  const promoted = voters.filter((id) => !current.voters.includes(id));
+  if (promoted.length === 0 && voters.length === current.voters.length) return;
+  const live = progress.filter(({ id, recentActive }) => recentActive && voters.includes(id));
+  const behind = live.filter(({ state }) => state === "snapshot").map(({ id }) => id);
+  const learner = behind.find((id) => promoted.includes(id));
+  if (learner !== undefined) {
+    const message = `member ${formatId(learner)} cannot vote yet: it catches up by a snapshot; wait until it has caught up`;
+    throw new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
+  }
+  if (behind.length === 0 || live.length - behind.length > voters.length / 2) return;
+  const message = `the change needs members that catch up by a snapshot: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
+  throw new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
 }
 
 export function noLeaderError(): ReplicaError {
