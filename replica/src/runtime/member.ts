@@ -206,6 +206,14 @@ export class Member {
     return this.#softState.role === "leader";
   }
 
+  get #reachesLeader(): boolean {
+    if (this.isLeader) return true;
+    if (this.leader === NO_MEMBER) return false;
+    return !this.#parts.transport
+      .stats()
+      .some(({ memberId, connected }) => memberId === this.leader && !connected);
+  }
+
   /** An election usually ends sooner, so other members may have a leader that this one can't reach. */
   get #isCutOff(): boolean {
     return this.readiness.isLeaderlessFor(this.#parts.config.electionTimeoutMs);
@@ -368,6 +376,7 @@ export class Member {
       this.#log.configurationChanged(this.node.configuration);
     }
     this.#log.progressed({ term: this.node.term, compactedRevision: this.machine.store.compactedRevision });
+    this.readiness.reachesLeader(this.#reachesLeader);
     this.readiness.confirm();
     this.#waiters.check(nowMs);
     this.writes.turnEnded(nowMs);

@@ -59,6 +59,8 @@ test.each([
   ],
   ["the store has reached its quota (--quota-bytes)", "the disk is almost full with other files", false],
   ["no leader is known", "removed from the cluster", false],
+  ["no leader is known", "has no connection to the peer port of the leader", false],
+  ["has not caught up since its start", "is behind the leader, and catches up by a snapshot", false],
   ["no leader is known", "the disk is almost full", true],
 ])('when "%s" gives way to "%s", it is logged as solved: %s', (before, after, isSolved) => {
   const ids: string[] = [];

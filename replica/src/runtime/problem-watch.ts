@@ -13,7 +13,7 @@ const subjects: readonly RegExp[] = [
   ]),
   /^this replica is the only voter of its cluster/,
   /^(the disk is almost full|the store has reached its quota)/,
-  /^(no leader is known|has not caught up|removed from the cluster|the store was lost|stopping)/,
+  /^(no leader is known|has no connection to|has not caught up|is behind the leader|removed from the cluster|the store was lost|stopping)/,
 ];
 
 interface ProblemWatchParts {

@@ -57,6 +57,18 @@ test("a read that could not be confirmed is repeated", async () => {
   expect(ask()).toHaveLength(1);
 });
 
+test("a member that hears its leader but can't send to it is not ready, as if it had no leader (C1)", async () => {
+  await catchUp();
+  readiness.reachesLeader(false);
+  await clock.advance(leaderlessMs - 1);
+  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  await clock.advance(1);
+  expect(readiness.problems(leaderlessMs)).toEqual(["has no connection to the peer port of the leader"]);
+  expect(readiness.isLeaderlessFor(leaderlessMs)).toBe(true);
+  readiness.reachesLeader(true);
+  expect(readiness.problems(leaderlessMs)).toEqual([]);
+});
+
 test("a running member that is offered a snapshot is not ready until it has caught up again", async () => {
   await catchUp();
   readiness.snapshotOffered();

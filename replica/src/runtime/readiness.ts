@@ -16,6 +16,8 @@ export class Readiness {
   #needsSnapshot = false;
   /** Undefined while a leader is known. */
   #leaderlessSinceMs: number | undefined;
+  /** Undefined while this member leads, or can send to its leader. */
+  #unconnectedSinceMs: number | undefined;
 
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
@@ -47,6 +49,12 @@ export class Readiness {
     else this.#leaderlessSinceMs ??= this.#parts.clock.nowMs();
   }
 
+  /** On a link that works in one direction a member hears the heartbeats of its leader, but receives no entries. */
+  reachesLeader(isReached: boolean): void {
+    if (isReached) this.#unconnectedSinceMs = undefined;
+    else this.#unconnectedSinceMs ??= this.#parts.clock.nowMs();
+  }
+
   /** A successful linearizable read shows that this member has caught up. Starts such a read until one succeeds. */
   confirm(): void {
     if (this.#caughtUp !== "no" || this.#leaderlessSinceMs !== undefined) return;
@@ -65,16 +73,19 @@ export class Readiness {
       );
   }
 
-  /** Whether there has been no leader for so long that this member's state may be outdated. */
+  /** Whether there has been no leader, or no connection to it, for so long that this member's state may be outdated. */
   isLeaderlessFor(durationMs: number): boolean {
-    const sinceMs = this.#leaderlessSinceMs;
+    const sinceMs = this.#leaderlessSinceMs ?? this.#unconnectedSinceMs;
     return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= durationMs;
   }
 
   /** The reasons why the member does not serve. A missing leader counts only after `leaderlessMs`. */
   problems(leaderlessMs: number): readonly string[] {
     const problems: string[] = [];
-    if (this.isLeaderlessFor(leaderlessMs)) problems.push("no leader is known");
+    if (this.isLeaderlessFor(leaderlessMs))
+      problems.push(
+        this.isLeaderless ? "no leader is known" : "has no connection to the peer port of the leader",
+      );
     if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");
     else if (!this.isCaughtUp) problems.push("has not caught up since its start");
     return problems;
