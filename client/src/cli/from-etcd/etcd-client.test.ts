@@ -3,9 +3,9 @@ import { createSecureServer, createServer, type SecureServerOptions } from "node
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { encodeEnvelope } from "@connectrpc/connect/protocol";
+import { createAsyncIterable, encodeEnvelope } from "@connectrpc/connect/protocol";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { Auth, KV, RangeResponseSchema } from "@rstore/proto/etcd/rpc";
+import { Auth, KV, RangeResponseSchema, Watch } from "@rstore/proto/etcd/rpc";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { closedUrl } from "../../testing/client-harness.ts";
@@ -22,7 +22,7 @@ async function listen(server: Server, scheme = "http"): Promise<string> {
   return `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** A member that answers logins and empty ranges. */
+/** A member that answers logins and empty ranges, and creates watches without events. */
 class Member {
   /** The only valid token; undefined: access control is off. */
   token: string | undefined;
@@ -38,6 +38,10 @@ class Member {
       routes: (router) => {
         router.rpc(Auth.method.authenticate, () => this.#authenticate());
         router.rpc(KV.method.range, (_, { requestHeader }) => this.#range(requestHeader.get("token")));
+        router.rpc(Watch.method.watch, async function* (_, { signal }) {
+          yield { created: true };
+          await once(signal, "abort");
+        });
       },
     });
     return tls ? listen(createSecureServer(tls, adapter), "https") : listen(createServer(adapter));
@@ -84,6 +88,17 @@ test.each([
 test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %s)", async (user) => {
   const endpoints = [await listen(createTcpServer()), await new Member().start()];
   await expect(readerOf(endpoints.join(), { user })()).resolves.toBeDefined();
+});
+
+test("a watch leaves a member that fails reads, because such a member may send no changes", async () => {
+  const stalled = new Member();
+  const client = clientOf([await stalled.start(), await new Member().start()].join(), patient);
+  const watch = client.watch(createAsyncIterable([{}]), new AbortController().signal);
+  await watch.next();
+  const ended = expect(watch.next()).rejects.toThrow("request timed out");
+  stalled.failures.push(new ConnectError("etcdserver: request timed out", Code.Unavailable));
+  await readFrom(client);
+  await ended;
 });
 
 test("a call does not time out while its large response arrives", async () => {

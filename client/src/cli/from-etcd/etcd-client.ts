@@ -60,6 +60,8 @@ export class EtcdClient {
   #at = 0;
   /** The endpoint of the last watch. */
   #watched: Member | undefined;
+  /** Ends the last watch. */
+  #watchEnding: AbortController | undefined;
   /** Undefined: a login is needed. Empty: etcd has no access control. */
   #token: string | undefined;
   #login: Promise<void> | undefined;
@@ -161,6 +163,9 @@ export class EtcdClient {
     this.#token = undefined;
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
     if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
+    // A member with a stalled disk fails reads, but keeps its watches open and sends them no changes.
+    if (this.#watched !== this.#member)
+      this.#watchEnding?.abort(new ConnectError(problemOf(thrown), Code.Unavailable));
     await pause(retryMs);
     if (this.#isClosed) throw thrown;
   }
@@ -180,17 +185,20 @@ export class EtcdClient {
     return new CliError(code, `etcd at ${url}: ${reason}${hint}`);
   }
 
-  /** One watch stream at the current endpoint. It does not reconnect. */
+  /** One watch stream at the current endpoint. It fails when calls move to another endpoint, and does not reconnect. */
   async *watch(
     requests: AsyncIterable<MessageInitShape<typeof WatchRequestSchema>>,
     signal: AbortSignal,
   ): AsyncGenerator<WatchResponse, void, undefined> {
     const member = this.#member;
     this.#watched = member;
+    this.#watchEnding = new AbortController();
+    const ending = AbortSignal.any([signal, this.#watchEnding.signal]);
     await this.#maybeAuthenticate();
     // Without this, a watch at a member without a leader stays open and silent.
     const headers = { hasleader: "true" };
-    for await (const response of createClient(Watch, member.transport).watch(requests, { signal, headers })) {
+    const responses = createClient(Watch, member.transport).watch(requests, { signal: ending, headers });
+    for await (const response of responses) {
       this.#checkCluster(member, response);
       yield response;
     }

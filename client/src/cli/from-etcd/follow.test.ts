@@ -175,6 +175,17 @@ test("a follower that waits for rstore counts the revisions that etcd has made m
   await run;
 }, 30_000);
 
+test("a follower reads from etcd while its watch is quiet, so that a stalled member is noticed", async () => {
+  const range = silentEtcd(2n);
+  range.client.trafficMeter = () => () => false;
+  const read = vi.spyOn(range, "revision");
+  await followerOf(range, 2n).run(
+    () => undefined,
+    () => read.mock.calls.length > 0,
+  );
+  expect(read).toHaveBeenCalled();
+}, 30_000);
+
 test("without progress answers, a follower ends when the last revisions changed none of its keys", async () => {
   let reads = 0;
   const range = silentEtcd(9n, async function* () {

@@ -14,8 +14,8 @@ import type { Change } from "./mirror.ts";
 const progressEveryMs = 250;
 /** A watch that has not advanced for this long may get no answers to its progress requests. */
 const stalledMs = 2_000;
-/** Interval in which a follower checks whether its watch may lag. */
-const backlogEveryMs = 5_000;
+/** Interval in which a follower reads the revision of etcd. */
+const pollEveryMs = 5_000;
 /** Reconnects are tried for this long after a failure. A quiet etcd may send nothing for hours before it. */
 const patienceMs = 60_000;
 
@@ -86,7 +86,7 @@ export class Follower {
     const ending = new AbortController();
     // A failure ends the watch first, which may still add changes to the window.
     this.#skipQuietRevisions(until, ending.signal).catch((error: unknown) => ending.abort(error));
-    void this.#pollWhileWatchMayLag(ending.signal);
+    void this.#poll(ending.signal);
     try {
       const hasFailed = (): boolean => ending.signal.aborted || this.#window.failedLine !== undefined;
       await this.#follow(until, () => hasFailed() || isOver());
@@ -114,15 +114,19 @@ export class Follower {
     }
   }
 
-  /** A watch reports old revisions while its connection is saturated, and while it waits for writes to rstore. */
-  async #pollWhileWatchMayLag(signal: AbortSignal): Promise<void> {
+  /**
+   * A watch reports old revisions while its connection is saturated, and while it waits for writes to rstore.
+   * It also does at a stalled member. The read fails there, which moves the watch to another member.
+   */
+  async #poll(signal: AbortSignal): Promise<void> {
     const isBusy = this.#range.client.trafficMeter();
     for (;;) {
-      await pause(backlogEveryMs, undefined, { signal }).catch(() => {});
+      await pause(pollEveryMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
       const mayLag = isBusy() || !this.#window.isIdle;
       // The watch reports failures of etcd.
-      this.#polled = mayLag ? await this.#range.revision().catch(() => 0n) : 0n;
+      const revision = await this.#range.revision().catch(() => 0n);
+      this.#polled = mayLag ? revision : 0n;
     }
   }
 
