@@ -104,6 +104,7 @@ async function measure(name: string, others: readonly bigint[]): Promise<void> {
         member.loop.receive([{ type: "ReadIndexResponse", ...answer }]);
       }
     },
+    isDisconnected: () => false,
   } as unknown as PeerTransport;
   const member = new Member({
     directory,

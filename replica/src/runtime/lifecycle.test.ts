@@ -29,6 +29,7 @@ const transport: PeerTransport = {
     throw new Error("nothing is fetched here");
   },
   forward: () => Promise.reject(new Error("nothing is forwarded here")),
+  isDisconnected: () => false,
   stats: () => [],
   close: () => Promise.resolve(),
 };

@@ -20,7 +20,11 @@ import { PeerVersions } from "./peer-versions.ts";
 import { noMetrics } from "./runtime-metrics.ts";
 
 /** A transport without any peers. */
-export const silentTransport = { setPeers: () => {}, send: () => {} } as unknown as PeerTransport;
+export const silentTransport = {
+  setPeers: () => {},
+  send: () => {},
+  isDisconnected: () => false,
+} as unknown as PeerTransport;
 
 export const healthyDisk = {
   check: async () => {},

@@ -207,11 +207,7 @@ export class Member {
   }
 
   get #reachesLeader(): boolean {
-    if (this.isLeader) return true;
-    if (this.leader === NO_MEMBER) return false;
-    return !this.#parts.transport
-      .stats()
-      .some(({ memberId, connected }) => memberId === this.leader && !connected);
+    return this.leader !== NO_MEMBER && !this.#parts.transport.isDisconnected(this.leader);
   }
 
   /** An election usually ends sooner, so other members may have a leader that this one can't reach. */

@@ -75,17 +75,18 @@ export class Readiness {
 
   /** Whether there has been no leader, or no connection to it, for so long that this member's state may be outdated. */
   isLeaderlessFor(durationMs: number): boolean {
-    const sinceMs = this.#leaderlessSinceMs ?? this.#unconnectedSinceMs;
+    const sinceMs = this.#unconnectedSinceMs ?? this.#leaderlessSinceMs;
     return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= durationMs;
   }
 
   /** The reasons why the member does not serve. A missing leader counts only after `leaderlessMs`. */
   problems(leaderlessMs: number): readonly string[] {
     const problems: string[] = [];
-    if (this.isLeaderlessFor(leaderlessMs))
+    if (this.isLeaderlessFor(leaderlessMs)) {
       problems.push(
         this.isLeaderless ? "no leader is known" : "has no connection to the peer port of the leader",
       );
+    }
     if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");
     else if (!this.isCaughtUp) problems.push("has not caught up since its start");
     return problems;

@@ -77,6 +77,10 @@ export class PeerConnection {
     return this.#control.address ?? this.peerUrl;
   }
 
+  get isOpen(): boolean {
+    return this.#control.isOpen;
+  }
+
   /** The hosts of all addresses at which the peer is known. */
   get hosts(): readonly string[] {
     const urls = [this.peerUrl, ...this.#parts.links.heardAt(this.#address.memberId)];
@@ -159,7 +163,7 @@ export class PeerConnection {
     const { memberId } = this.#address;
     return {
       memberId,
-      connected: this.#control.isOpen,
+      connected: this.isOpen,
       roundTripMs: this.#control.roundTripMs,
       disconnects: links.losses(memberId),
       ...links.traffic(memberId),

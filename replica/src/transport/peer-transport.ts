@@ -178,6 +178,10 @@ class Transport implements LinkedPeerTransport {
     return connection.forward(payload, deadlineMs, requests);
   }
 
+  isDisconnected(peer: MemberId): boolean {
+    return this.#connections.get(peer)?.isOpen === false;
+  }
+
   stats(): readonly PeerStats[] {
     return [...this.#connections.values()].map((connection) => connection.stats());
   }

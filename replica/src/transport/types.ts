@@ -167,6 +167,8 @@ export interface PeerTransport {
     deadlineMs: number,
     requests?: readonly RequestOrigin[],
   ): Promise<Uint8Array>;
+  /** Whether messages to this peer are dropped, because the stream to it is not open. */
+  isDisconnected(peer: MemberId): boolean;
   stats(): readonly PeerStats[];
   close(): Promise<void>;
 }

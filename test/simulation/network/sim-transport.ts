@@ -94,6 +94,10 @@ export class SimTransport implements PeerTransport {
     return this.#transport.forward(to, payload, deadlineMs, requests);
   }
 
+  isDisconnected(peer: MemberId): boolean {
+    return this.#transport.isDisconnected(peer);
+  }
+
   stats(): readonly PeerStats[] {
     return this.#transport.stats();
   }
