@@ -168,6 +168,15 @@ describe("the configuration", () => {
     });
   });
 
+  it("does not count a member that needs a snapshot as caught up, however few entries it lacks", async () => {
+    const progress = [{ memberId: 11n, matchIndex: 990n, active: true, state: "snapshot" }];
+    const configuration = await observeConfiguration(
+      [await asked(Role.LEADER, () => ({ ...list, progress }))],
+      slotOf,
+    );
+    expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: false });
+  });
+
   it("is unknown when nobody leads, or the supposed leader gives no linearizable answer", async () => {
     const refuse = (): List => {
       throw new Error("no quorum");

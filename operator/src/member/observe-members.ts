@@ -1,4 +1,4 @@
-import type { ListMembersResponse } from "@rstore/proto/rstore/v1/cluster";
+import type { ListMembersResponse, MemberProgress } from "@rstore/proto/rstore/v1/cluster";
 import { MemberKind as WireKind } from "@rstore/proto/rstore/v1/cluster";
 import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
@@ -134,7 +134,7 @@ async function observeByFollowers(
 }
 
 type AskedReplica = ObservedReplica & { readonly address: ReplicaAddress };
-type Progress = Pick<ListMembersResponse["progress"][number], "memberId" | "matchIndex" | "active">;
+type Progress = Pick<MemberProgress, "memberId" | "matchIndex" | "active"> & { readonly state?: string };
 type Listing = Omit<ListMembersResponse, "progress"> & { readonly progress: readonly Progress[] };
 
 /** 0: no leader is known. */
@@ -158,8 +158,7 @@ function configurationFrom(
   const members = list.members.map(({ id, name, kind }): ConfiguredMember => {
     const of = progress.get(id);
     const active = id === leader || of?.active === true;
-    const caughtUp =
-      id === leader || (of !== undefined && active && of.matchIndex + caughtUpLagEntries >= commitIndex);
+    const caughtUp = id === leader || (of !== undefined && hasCaughtUp(of, commitIndex));
     return { id: formatId(id), name, slot: slotOfName(name), kind: kindOf(kind), active, caughtUp };
   });
   return {
@@ -170,6 +169,11 @@ function configurationFrom(
     leader: leader === 0n ? undefined : formatId(leader),
     members,
   };
+}
+
+/** The lag does not tell whether a member needs a snapshot: a few large entries fill the leader's log. */
+function hasCaughtUp({ active, state, matchIndex }: Progress, commitIndex: bigint): boolean {
+  return active && state !== "snapshot" && matchIndex + caughtUpLagEntries >= commitIndex;
 }
 
 function kindOf(kind: WireKind): MemberKind {
