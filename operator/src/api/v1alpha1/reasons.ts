@@ -91,7 +91,8 @@ const progressing = {
   },
   StartingReplicas: { meaning: "Pods are being created.", action: "If it lasts, `Degraded` says why." },
   MemberStarting: {
-    meaning: "The process of a member is starting, or is ending to be started again.",
+    meaning:
+      "The process of a member is starting, is ending to be started again, or has not answered for up to a minute.",
     action: "After ten minutes `Degraded` has `PodStuck`.",
   },
   StoppingReplicas: { meaning: "Pods without a member are being removed." },

@@ -232,7 +232,7 @@ steps:
   - "clearLatch # the step had no effect, and is no longer wanted or safe"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
 ---
 title: "the latch of a step without effect is from a clock that was ahead: its two minutes begin now"
@@ -248,7 +248,7 @@ steps:
   - "latch Restart slot 1 pod-1 @10 tried 1970-01-01T02:46:40.000Z # it was latched by a clock that was ahead"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
 ---
 title: "stopping processes is repeated until none is kept"
@@ -297,7 +297,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
 ---
 title: "the latch is cleared two minutes after the last attempt"
@@ -313,7 +313,7 @@ steps:
   - "clearLatch # the step had no effect, and is no longer wanted or safe"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
 ---
 title: "an attempt is recorded half a minute after the recorded one"
@@ -443,7 +443,7 @@ steps:
   - "clearLatch # the step was refused, and is no longer wanted or safe"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2; the process of slot 2 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
 ---
 title: "a refused restart is tried again while it is wanted and safe"

@@ -646,7 +646,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True MemberStarting: the process of slot 2 is starting"
+  Progressing: "True MemberStarting: the process of slot 2 runs, but does not answer"
   Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
 ---
 title: "leadership moves to a live member"
@@ -662,7 +662,7 @@ steps:
   - "transferLeadership b # another member has to lead: the volume of slot 2 was deleted while in use: restart on a new volume"
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
-  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume; the process of slot 0 is starting"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume; the process of slot 0 runs, but does not answer"
   Degraded: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
 ---
 title: "a restart comes before a scale-in: the budget rises after the restart, which it would forbid"

@@ -83,7 +83,7 @@ steps:
   - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
 conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
-  Progressing: "True MemberStarting: the process of slot 0 is starting; the process of slot 1 is starting"
+  Progressing: "True MemberStarting: the process of slot 0 runs, but does not answer; the process of slot 1 runs, but does not answer"
   Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until enough of the remaining members are alive and caught up (missing: a (slot 0), b (slot 1))"
 ---
 title: "too few of the remaining members have caught up: the scale-in waits"
@@ -111,7 +111,7 @@ steps:
   - "changeMembership @10 voters a b c d e learners a2 # add learners: a2 (slot 0)"
 conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
-  Progressing: "True ChangingMembers: add learners: a2 (slot 0); the process of slot 1 is starting"
+  Progressing: "True ChangingMembers: add learners: a2 (slot 0); the process of slot 1 runs, but does not answer"
   Degraded: "True Replacing: the disks of a (slot 0) are lost; new members are catching up; the scale-in to 3 replicas waits until enough of the remaining members are alive and caught up (missing: a (slot 0), b (slot 1))"
 ---
 title: "dead members in lower slots are replaced first: the newcomer gets the vote"
@@ -130,7 +130,7 @@ steps:
   - "changeMembership @10 voters a2 b c d e # replace a by a2 (slot 0)"
 conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
-  Progressing: "True Replacing: replace a by a2 (slot 0); the process of slot 1 is starting"
+  Progressing: "True Replacing: replace a by a2 (slot 0); the process of slot 1 runs, but does not answer"
   Degraded: "True Replacing: replace a by a2 (slot 0); the scale-in to 3 replicas waits until enough of the remaining members are alive and caught up (missing: a (slot 0), b (slot 1))"
 ---
 title: "one of three is dead, but the smaller store has a live majority"
@@ -149,7 +149,7 @@ steps:
   - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
-  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4); the process of slot 1 is starting"
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4); the process of slot 1 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
 ---
 title: "an empty lower slot counts as a dead member"

@@ -144,7 +144,7 @@ steps:
   - "changeMembership @10 voters a b c d e # promote to voters: d (slot 3), e (slot 4)"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True ScalingOut: scale out from 3 to 5 replicas; promote to voters: d (slot 3), e (slot 4); the process of slot 1 is starting"
+  Progressing: "True ScalingOut: scale out from 3 to 5 replicas; promote to voters: d (slot 3), e (slot 4); the process of slot 1 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
 ---
 title: "1 to 3: silent learners are not promoted"

@@ -377,7 +377,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True MemberStarting: the process of slot 1 is starting"
+  Progressing: "True MemberStarting: the process of slot 1 runs, but does not answer"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
 ---
 title: "a running process that does not answer is unreachable after a minute"
