@@ -64,3 +64,28 @@ test.each([
   });
   expect(await clientOf([given], { discover: true }).scan().next()).toMatchObject({ done: false });
 });
+
+test("a scan goes on at another member if its only endpoint sends nothing", async () => {
+  const other = await replica({
+    kv: {
+      rangeStream: async function* () {
+        yield { revision: 1n, keyValues: [{ key: Buffer.from("a") }] };
+      },
+    },
+  });
+  const asked = Promise.withResolvers<void>();
+  const given = await replica({
+    kv: {
+      rangeStream: async function* () {
+        asked.resolve();
+        yield await new Promise<never>(() => {});
+      },
+    },
+    cluster: { listMembers: () => ({ header: other.header(), members: [{ clientUrl: other.url }] }) },
+  });
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
+  const first = clientOf([given], { discover: true }).scan().next();
+  await asked.promise;
+  await vi.advanceTimersByTimeAsync(6_000);
+  expect(await first).toMatchObject({ done: false });
+});

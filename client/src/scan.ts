@@ -54,7 +54,8 @@ export function scanRange(
     const silent = (): AttemptError => {
       // On a slow network, no message might ever arrive in time.
       silenceMaxMs *= 2;
-      return new AttemptError("unavailable", `${attempt.endpoint.url} sends nothing`, { applied: "no" });
+      const message = `${attempt.endpoint.url} sends nothing`;
+      return new AttemptError("deadline-exceeded", message, { applied: "no" });
     };
     for await (const response of withinSilence(answers(calls, attempt, range), silenceMaxMs, silent)) {
       attempt.heard();
