@@ -100,6 +100,7 @@ export class Member {
       machine: this.machine,
       isLeaderless: () => this.readiness.isLeaderlessFor(limits.leaderlessTimeouts * electionTimeoutMs),
       needsSnapshot: () => this.readiness.needsSnapshot,
+      isDiskStalled: () => this.isDiskStalled,
     });
     this.peers = new PeerDirectory(this.id, (peers) => transport.setPeers(peers), limits, parts.versions);
     this.#waiters = new MemberWaiters({
@@ -204,6 +205,15 @@ export class Member {
 
   get isLeader(): boolean {
     return this.#softState.role === "leader";
+  }
+
+  get isDiskStalled(): boolean {
+    const { clock, config, limits } = this.#parts;
+    const sinceMs = this.loop.writingSinceMs;
+    return (
+      sinceMs !== undefined &&
+      clock.nowMs() - sinceMs >= limits.stalledWriteTimeouts * config.electionTimeoutMs
+    );
   }
 
   get #reachesLeader(): boolean {

@@ -151,10 +151,9 @@ export class Replica implements ReplicaApi, StateReads {
 
   /** Such a member answers, and stores and acknowledges nothing (B12). */
   #stalledDisk(): string | undefined {
-    const { clock, config, limits } = this.#parts;
-    const sinceMs = this.#lifecycle.member?.loop.writingSinceMs;
+    if (this.#lifecycle.member?.isDiskStalled !== true) return undefined;
+    const { config, limits } = this.#parts;
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
-    if (sinceMs === undefined || clock.nowMs() - sinceMs < allowedMs) return undefined;
     const advice = this.#parts.waitsForFiles?.()
       ? "too many files are open. Raise the limit of open files, or lower --connections-max"
       : "look at the disk (dmesg)";

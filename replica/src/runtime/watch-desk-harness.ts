@@ -24,10 +24,12 @@ export class DeskHarness {
     machine: { store: this.store },
     isLeaderless: () => this.isLeaderless,
     needsSnapshot: () => this.needsSnapshot,
+    isDiskStalled: () => this.isDiskStalled,
     failed: (error) => this.failures.push(error),
   });
   isLeaderless = false;
   needsSnapshot = false;
+  isDiskStalled = false;
 
   async put(key = "k"): Promise<void> {
     this.store.put({ ...anyPut(), key: Buffer.from(key) });

@@ -18,6 +18,8 @@ interface WatchDeskParts {
   /** Whether this member has had no leader for three election timeouts. */
   readonly isLeaderless: () => boolean;
   readonly needsSnapshot: () => boolean;
+  /** A member whose disk has stalled acknowledges nothing, so the leader soon sends it no more entries. */
+  readonly isDiskStalled: () => boolean;
   /** Called if the store can't be read. The process must exit then. */
   readonly failed: (error: unknown) => void;
 }
@@ -136,7 +138,7 @@ export class WatchDesk {
 
   /** Whether this member may lack new changes. It reports no progress then, so that clients move to another one. */
   get #isStale(): boolean {
-    return this.#parts.isLeaderless() || this.#parts.needsSnapshot();
+    return this.#parts.isLeaderless() || this.#parts.needsSnapshot() || this.#parts.isDiskStalled();
   }
 
   #tellProgress(stream: OpenStream, intervalMs: number): void {
