@@ -2,6 +2,8 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test } from "vitest";
 import type { Client } from "./client.ts";
+import type { Endpoint, Endpoints } from "./endpoints.ts";
+import { SlowRequests } from "./slow-requests.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { type FakeHooks, operationError, wireError } from "./testing/fake-replica.ts";
 
@@ -45,6 +47,33 @@ describe("a former leader that answers pings, but no calls,", () => {
     await written;
     expect((await client.get("b")).keyValue?.version).toBe(1n);
   });
+});
+
+test("a write leaves a leader that hands over after the client has asked for the leader", async () => {
+  const old = await replica();
+  old.store.hasSessions = true;
+  const listMembers = () => {
+    const header = successor.header();
+    successor.leaderClientUrl = successor.url;
+    successor.term = old.term + 1n;
+    return { header };
+  };
+  const successor: typeof old = await replica({ cluster: { listMembers } }, old.store);
+  old.leaderClientUrl = successor.leaderClientUrl = old.url;
+  const client = clientOf([old, successor], { ...patient, discover: false });
+  await client.put("a", "1");
+  old.hooks.batch = never;
+  await client.put("b", "1");
+  expect(client.leaderUrl).toBe(successor.url);
+});
+
+test("a write leaves a member that does not forward it, once the leader is connected", async () => {
+  const leader = { url: "http://leader:4001", connection: { ready: undefined as object | undefined } };
+  const endpoints = { leaderUrl: leader.url, at: () => leader, otherThan: () => undefined };
+  const requests = new SlowRequests(endpoints as unknown as Endpoints, async () => {});
+  const answer = requests.wait({ url: "http://follower:4001" } as Endpoint, never(), true);
+  leader.connection.ready = {};
+  await expect(answer).rejects.toThrow(`${leader.url} is the leader`);
 });
 
 test("a read whose deadline passes at a former leader goes to another member", async () => {

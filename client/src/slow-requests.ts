@@ -21,19 +21,40 @@ export class SlowRequests {
     this.#discover = discover;
   }
 
-  /** Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader. */
+  /**
+   * Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader, or
+   * has connected to the known one.
+   */
   wait<T>(endpoint: Endpoint, answer: Promise<T>, isRepeatable: boolean): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const before = this.#endpoints.leaderUrl;
-    const timer = setTimeout(async () => {
+    // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
+    const wasConnected = this.#isLeaderConnected;
+    let isWaiting = true;
+    const check = async (): Promise<void> => {
       await this.#share(endpoint);
+      if (!isRepeatable || !isWaiting) return;
       const { leaderUrl } = this.#endpoints;
-      if (!isRepeatable || leaderUrl === before || leaderUrl === endpoint.url) return;
+      const isNew = leaderUrl !== before || (!wasConnected && this.#isLeaderConnected);
+      if (!isNew || leaderUrl === endpoint.url) {
+        // One question is not enough: a leader whose disk has stalled confirms reads until it hands over.
+        timer = setTimeout(check, slowMs);
+        return;
+      }
       const message = `${endpoint.url} does not answer, and ${leaderUrl} is the leader`;
       reject(new AttemptError("unavailable", message, { applied: "maybe" }));
-    }, slowMs);
+    };
+    let timer = setTimeout(check, slowMs);
     answer.then(resolve, reject);
-    return promise.finally(() => clearTimeout(timer));
+    return promise.finally(() => {
+      isWaiting = false;
+      clearTimeout(timer);
+    });
+  }
+
+  get #isLeaderConnected(): boolean {
+    const { leaderUrl } = this.#endpoints;
+    return leaderUrl !== undefined && this.#endpoints.at(leaderUrl).connection.ready !== undefined;
   }
 
   #share(slow: Endpoint): Promise<void> {
