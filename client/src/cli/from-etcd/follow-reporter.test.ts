@@ -26,7 +26,7 @@ test("there is no report at the start, when the follower knows only the revision
 
 test("the report says once that a quiet etcd answers again", () => {
   const lines = linesFor([{}, { problem: "no leader" }, {}, {}]);
-  expect(lines).toEqual([caughtUp, "etcd does not answer: no leader. Trying again", caughtUp]);
+  expect(lines).toEqual([caughtUp, "the import can't follow etcd: no leader. Trying again", caughtUp]);
 });
 
 test("the report says once that rstore has caught up with a quiet etcd", () => {

@@ -18,7 +18,7 @@ export function followReporter(follower: Follower, print: (text: string) => void
     print(
       problem === undefined
         ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
-        : `etcd does not answer: ${problem}. Trying again`,
+        : `the import can't follow etcd: ${problem}. Trying again`,
     );
   };
 }

@@ -68,7 +68,7 @@ export class Follower {
     return this.newest - BigInt(Math.max(Number(this.#written), this.#window.doneLine));
   }
 
-  /** Why etcd does not answer at the moment. */
+  /** Why the follower gets no changes at the moment. */
   get problem(): string | undefined {
     return this.#problem;
   }
