@@ -107,8 +107,9 @@ export class Calls {
     options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions & BackgroundOptions,
   ): Promise<MessageShape<O>> {
     const timeoutMs = options.timeoutMs ?? this.limits.timeoutMs;
+    const traits = { isRepeatable: isRepeatable(options), isSmall: method.name !== "Range" };
     const wait = (endpoint: Endpoint, answer: Promise<Uint8Array>): Promise<Uint8Array> =>
-      options.only === true ? answer : this.#slowRequests.wait(endpoint, answer, isRepeatable(options));
+      options.only === true ? answer : this.#slowRequests.wait(endpoint, answer, traits);
     const unary = { ...options, timeoutMs, wait, tracing: this.#tracingOf(options) };
     const response = await callUnary(this.endpoints, method, request, unary);
     this.heard();

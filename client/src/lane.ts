@@ -17,7 +17,7 @@ import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
 import { decideRetry, endsSession, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
-import type { SlowRequests } from "./slow-requests.ts";
+import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { WriteSessions } from "./write-sessions.ts";
@@ -176,7 +176,8 @@ export class Lane {
     const span = this.#requestSpan(batch, endpoint);
     let response: BatchResponse;
     try {
-      const answer = channel.call(batchPath, encode(BatchRequestSchema, body), {
+      const request = encode(BatchRequestSchema, body);
+      const answer = channel.call(batchPath, request, {
         timeoutMs,
         serverTimeoutMs: serverTimeoutMs(timeoutMs),
         requestId,
@@ -184,7 +185,8 @@ export class Lane {
         canFailOver: endpoints.areSeveral,
       });
       const isRepeatable = !write || batch.every((pending) => pending.write !== undefined);
-      const bytes = await slowRequests.wait(endpoint, answer, isRepeatable);
+      const isSmall = write && request.length <= smallMaxBytes;
+      const bytes = await slowRequests.wait(endpoint, answer, { isRepeatable, isSmall });
       response = decodeBatch(bytes, batch.length);
     } catch (cause) {
       const error = attemptErrorFrom(cause);

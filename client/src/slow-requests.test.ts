@@ -2,10 +2,8 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test } from "vitest";
 import type { Client } from "./client.ts";
-import type { Endpoint, Endpoints } from "./endpoints.ts";
-import { SlowRequests } from "./slow-requests.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
-import { type FakeHooks, operationError, wireError } from "./testing/fake-replica.ts";
+import { type FakeHooks, type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
 
 const patient = { timeoutMs: 600_000, readAttemptTimeoutMs: 600_000 };
 const never = () => new Promise<never>(() => {});
@@ -67,13 +65,49 @@ test("a write leaves a leader that hands over after the client has asked for the
   expect(client.leaderUrl).toBe(successor.url);
 });
 
-test("a write leaves a member that does not forward it, once the leader is connected", async () => {
-  const leader = { url: "http://leader:4001", connection: { ready: undefined as object | undefined } };
-  const endpoints = { leaderUrl: leader.url, at: () => leader, otherThan: () => undefined };
-  const requests = new SlowRequests(endpoints as unknown as Endpoints, async () => {});
-  const answer = requests.wait({ url: "http://follower:4001" } as Endpoint, never(), true);
-  leader.connection.ready = {};
-  await expect(answer).rejects.toThrow(`${leader.url} is the leader`);
+describe("a follower that got a request before the leader was connected", () => {
+  /** The follower answers when the client has asked the leader `questions` times. */
+  async function slowFollower(questions: number) {
+    const asked = Promise.withResolvers<undefined>();
+    const listMembers = () => {
+      if (--questions === 0) asked.resolve(undefined);
+      return { header: leader.header() };
+    };
+    const leader: FakeReplica = await replica({ cluster: { listMembers } });
+    leader.store.hasSessions = true;
+    await leader.stop();
+    const wait = async () => {
+      await leader.start(Number(new URL(leader.url).port));
+      return asked.promise;
+    };
+    const range = () => wait().then(() => ({ header: follower.header(), count: 7n }));
+    const follower: FakeReplica = await replica({ kv: { range } }, leader.store);
+    follower.leaderClientUrl = leader.leaderClientUrl = leader.url;
+    const client = clientOf([follower], patient);
+    await client.put("a", "1");
+    follower.hooks.batch = wait;
+    return { leader, client };
+  }
+
+  test("is left by a small write, which it may be unable to forward", async () => {
+    const { leader, client } = await slowFollower(Number.POSITIVE_INFINITY);
+    await client.put("b", "1");
+    expect(leader.batches).toHaveLength(1);
+  });
+
+  test.each<[string, (client: Client) => Promise<unknown>]>([
+    ["a large write", (client) => client.put("b", "x".repeat(100_000))],
+    ["a read", (client) => client.get("a")],
+  ])("keeps %s, whose copy would share a slow link", async (_, call) => {
+    const { leader, client } = await slowFollower(2);
+    await call(client);
+    expect(leader.batches).toEqual([]);
+  });
+
+  test("keeps a range, whose copy would share a slow link", async () => {
+    const { client } = await slowFollower(2);
+    expect((await client.range({ prefix: "a" })).count).toBe(7n);
+  });
 });
 
 test("a read whose deadline passes at a former leader goes to another member", async () => {

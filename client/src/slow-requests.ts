@@ -4,6 +4,14 @@ import { askForLeader } from "./follow-successor.ts";
 
 /** Less than the timeout for the renewal of the shortest lease. */
 const slowMs = 500;
+/** A slow link carries this much in less than `slowMs`. */
+export const smallMaxBytes = 16 * 1_024;
+
+export interface RequestTraits {
+  readonly isRepeatable: boolean;
+  /** The size of the request and of its answer can't explain a delay. A copy would take half of a slow link. */
+  readonly isSmall: boolean;
+}
 
 /**
  * Asks another member for the leader when a request is slow. Pings are not enough: a member that is cut off answers
@@ -22,10 +30,10 @@ export class SlowRequests {
   }
 
   /**
-   * Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader, or
-   * has connected to the known one.
+   * Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader. A
+   * small one also fails when the client has connected to the known leader.
    */
-  wait<T>(endpoint: Endpoint, answer: Promise<T>, isRepeatable: boolean): Promise<T> {
+  wait<T>(endpoint: Endpoint, answer: Promise<T>, { isRepeatable, isSmall }: RequestTraits): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const before = this.#endpoints.leaderUrl;
     // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
@@ -35,7 +43,7 @@ export class SlowRequests {
       await this.#share(endpoint);
       if (!isRepeatable || !isWaiting) return;
       const { leaderUrl } = this.#endpoints;
-      const isNew = leaderUrl !== before || (!wasConnected && this.#isLeaderConnected);
+      const isNew = leaderUrl !== before || (isSmall && !wasConnected && this.#isLeaderConnected);
       if (!isNew || leaderUrl === endpoint.url) {
         // One question is not enough: a leader whose disk has stalled confirms reads until it hands over.
         timer = setTimeout(check, slowMs);

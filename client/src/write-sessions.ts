@@ -204,7 +204,7 @@ export class WriteSessions {
         traceParent: undefined,
         canFailOver: endpoints.areSeveral,
       });
-      const bytes = await this.#slowRequests.wait(endpoint, answer, true);
+      const bytes = await this.#slowRequests.wait(endpoint, answer, { isRepeatable: true, isSmall: true });
       const response = fromBinary(OpenSessionResponseSchema, bytes);
       endpoints.succeeded(endpoint);
       endpoints.observe(response.header);
