@@ -55,6 +55,7 @@ export async function changeConfiguration(
   const first = await settledList(client, deadlineMs, options.signal);
   const target = planTarget(first);
   let list = first;
+  let mayTakeEffect = false;
   for (;;) {
     options.signal?.throwIfAborted();
     if (isInForce(list, target)) return list;
@@ -76,11 +77,22 @@ export async function changeConfiguration(
         { tls: options.tls },
       );
     } catch (error) {
-      if (!mayPass(error) || performance.now() >= deadlineMs) throw error;
+      if (!mayPass(error)) throw error;
+      mayTakeEffect ||= error.outcome === "unknown";
+      if (performance.now() >= deadlineMs) throw mayTakeEffect ? unfinishedError(error) : error;
     }
     await pause(pollIntervalMs, options.signal);
-    list = await client.listMembers();
+    list = await client.listMembers().catch((error: unknown) => {
+      throw mayTakeEffect ? unfinishedError(error) : error;
+    });
   }
+}
+
+/** The failure of a later call says nothing about an earlier attempt, which may be in the log of the leader. */
+function unfinishedError(cause: unknown): RstoreError {
+  const message =
+    "the change is not confirmed, and may still take effect: a member that it needs may be down or behind; check `rstore status` and `rstore member list`";
+  return new RstoreError("outcome-unknown", message, { outcome: "unknown", cause });
 }
 
 /** Waits until no change is in progress, so that a target is never based on an incomplete change. */
@@ -103,7 +115,7 @@ async function settledList(
 }
 
 /** Whether the change may have been applied, or may succeed later. */
-function mayPass(error: unknown): boolean {
+function mayPass(error: unknown): error is RstoreError {
   if (!(error instanceof RstoreError)) return false;
   if (error.outcome === "unknown") return true;
   return (

@@ -224,6 +224,27 @@ test("after a lost response, the list shows whether the change was applied", asy
   expect(shapes()).toEqual([["a:voter", "b:voter"]]);
 });
 
+test.each(["its repetition is refused", "the members can't be listed"])(
+  "a change that may still take effect has an unknown outcome, also if %s",
+  async (later) => {
+    leader.hooks.membership!.changeMembership = () => {
+      leader.hooks.membership!.changeMembership = () => {
+        throw wireError(Reason.CHANGE_IN_PROGRESS, Outcome.NOT_APPLIED);
+      };
+      if (later === "the members can't be listed") {
+        leader.hooks.cluster!.listMembers = () => {
+          throw wireError(Reason.NO_LEADER, Outcome.NOT_APPLIED);
+        };
+      }
+      throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
+    };
+    expect(await rstore("member", "remove", "c", "--wait", "1s")).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining("may still take effect"),
+    });
+  },
+);
+
 test("a change that the leader refuses as unsafe ends with its reason", async () => {
   leader.hooks.membership!.changeMembership = () => {
     throw wireError(Reason.QUORUM_AT_RISK, Outcome.NOT_APPLIED);
