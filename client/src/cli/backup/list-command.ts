@@ -8,11 +8,16 @@ import { openTarget } from "./targets/open-target.ts";
 
 export async function listBackups(context: CommandContext, place: string): Promise<void> {
   const target = await openTarget(context.io, place);
-  const entries = await listEntries(context, target);
+  const entries = [...(await listEntries(context, target))].sort(compare);
   await context.print({ backups: entries.map(entryJson) }, () => {
     if (entries.length === 0) return `${target.name} has no backups`;
     return table(["time", "cluster", "kind", "revision", "size", "name"], entries.map(rowOf));
   });
+}
+
+/** By name, an increment without a new revision would stand before the full copy that it follows. */
+function compare(a: BackupEntry, b: BackupEntry): number {
+  return a.clusterId.localeCompare(b.clusterId, "en") || a.revision - b.revision || a.timeMs - b.timeMs;
 }
 
 function rowOf({ name, bytes, clusterId, afterRevision, revision, timeMs }: BackupEntry): readonly string[] {
