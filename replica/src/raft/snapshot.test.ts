@@ -33,6 +33,19 @@ test("a snapshot that ends below the commit index is answered with the commit in
   expect(solo.drain().map(describeMessage)).toEqual(["1->2 AppendEntriesResponse term=2 index=3"]);
 });
 
+test("the status says that a follower needs a snapshot before the leader has one", () => {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  solo.lead([2n, 3n]);
+  solo.node.peerUnreachable(3n);
+  for (const text of ["a", "b"]) solo.node.propose(Buffer.from(text));
+  solo.drain();
+  solo.acknowledge(2n, 4n);
+  expect(solo.node.status().members[2]).toMatchObject({ next: 3n, needsSnapshot: false });
+  solo.storage.setApplied(4n, solo.node.configuration);
+  solo.storage.compact(4n);
+  expect(solo.node.status().members[2]).toMatchObject({ state: "probe", needsSnapshot: true });
+});
+
 test("two snapshots close together are both written, and applying continues after the second (A16)", () => {
   const solo = SoloMember.born([1n, 2n, 3n]);
   solo.drain();

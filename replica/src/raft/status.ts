@@ -12,6 +12,8 @@ export interface MemberStatus {
   readonly paused: boolean;
   /** In state "snapshot", the index of the snapshot being sent; otherwise 0n. */
   readonly pendingSnapshotIndex: bigint;
+  /** The log no longer has the entries that the member lacks. True also before a snapshot is sent. */
+  readonly needsSnapshot: boolean;
   /** Whether the leader has heard from the member within an election timeout. */
   readonly recentActive: boolean;
   readonly inflightMessages: number;
@@ -96,6 +98,7 @@ function memberStatus(raft: Raft, progress: Progress): MemberStatus {
     state: isSelf ? "replicate" : state,
     paused: !isSelf && paused,
     pendingSnapshotIndex,
+    needsSnapshot: state === "snapshot" || (!isSelf && next < raft.log.firstIndex),
     recentActive: isSelf || progress.wasHeardWithin(raft.options.electionTimeoutTicks, raft.nowTick),
     inflightMessages: inflights.count,
     inflightBytes: inflights.bytes,

@@ -55,7 +55,7 @@ describe("while members catch up by a snapshot", () => {
     const members = ids.map((id) => ({
       id,
       recentActive: true,
-      state: behind.includes(id) ? "snapshot" : "replicate",
+      needsSnapshot: behind.includes(id),
     }));
     return {
       ...leaderThatApplied(20n, new Map()),

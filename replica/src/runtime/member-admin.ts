@@ -33,11 +33,11 @@ function listingOf(member: Member): MemberListing {
     configurationIndex: index,
     joint,
     committed: configurationCommitted,
-    progress: members.map(({ id, match, recentActive, state }) => ({
+    progress: members.map(({ id, match, recentActive, state, needsSnapshot }) => ({
       memberId: id,
       matchIndex: match,
       active: recentActive,
-      state,
+      state: recentActive && needsSnapshot ? "snapshot" : state,
     })),
   };
 }

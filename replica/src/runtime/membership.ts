@@ -83,14 +83,14 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
  * But it acknowledges nothing until the snapshot has arrived. No write is committed while a majority needs it.
  */
 export function refuseDuringSnapshot(
-  progress: readonly Pick<MemberStatus, "id" | "state" | "recentActive">[],
+  progress: readonly Pick<MemberStatus, "id" | "needsSnapshot" | "recentActive">[],
   current: Pick<Configuration, "voters">,
   voters: readonly MemberId[],
 ): void {
   const promoted = voters.filter((id) => !current.voters.includes(id));
   if (promoted.length === 0 && voters.length === current.voters.length) return;
   const live = progress.filter(({ id, recentActive }) => recentActive && voters.includes(id));
-  const behind = live.filter(({ state }) => state === "snapshot").map(({ id }) => id);
+  const behind = live.filter(({ needsSnapshot }) => needsSnapshot).map(({ id }) => id);
   const learner = behind.find((id) => promoted.includes(id));
   if (learner !== undefined) {
     const message = `member ${formatId(learner)} cannot vote yet: it catches up by a snapshot; wait until it has caught up`;
