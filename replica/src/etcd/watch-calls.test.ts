@@ -75,7 +75,7 @@ it("sends earlier events some time after the response, because clients lose what
 });
 
 /** The first response of a member whose guard refuses the watch with `error`. */
-function refusedWatch(error: ReplicaError, leaderId: bigint): Promise<unknown> {
+function refusedWatch(error: ReplicaError, leaderId: bigint, problems: string[] = []): Promise<unknown> {
   const next = Promise.withResolvers<unknown>();
   const stream = {
     add() {
@@ -86,7 +86,8 @@ function refusedWatch(error: ReplicaError, leaderId: bigint): Promise<unknown> {
     close: () => next.resolve(undefined),
   };
   const state = { clusterId: 1n, memberId: 1n, revision: 9, term: 1n, leaderId };
-  const parts = { api: { watch: async () => stream, answerState: () => state } } as unknown as EtcdParts;
+  const api = { watch: async () => stream, answerState: () => state, readiness: () => problems };
+  const parts = { api } as unknown as EtcdParts;
   async function* requests() {
     const value = { key: Buffer.from("a") };
     yield create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } });
@@ -113,4 +114,5 @@ it("a member with a leader cancels a watch whose token has an unknown key, becau
     value: { canceled: true, cancelReason: expect.stringContaining("rstore access set-issuer") },
   });
   await expect(refusedWatch(error, 0n)).rejects.toBe(error);
+  await expect(refusedWatch(error, 1n, ["has not caught up since its start"])).rejects.toBe(error);
 });

@@ -198,8 +198,10 @@ class WatchSession {
 
   /** Clients give up a cancelled watch and show the reason. They retry a failed stream for ever, and show nothing. */
   #failIfOthersMayAccept(error: ReplicaError): void {
-    const isLeaderless = this.#parts.api.answerState().leaderId === 0n;
-    if (error.reason === "not-ready" && (isLeaderless || !isKeyUnknown(error))) throw error;
+    const { api } = this.#parts;
+    const isLeaderless = api.answerState().leaderId === 0n;
+    const mayLackKey = isLeaderless || api.readiness().length > 0;
+    if (error.reason === "not-ready" && (mayLackKey || !isKeyUnknown(error))) throw error;
     if (isOfAccess(error) && isLeaderless) throw rightsUncertain();
   }
 

@@ -43,7 +43,7 @@ function memberOf(fake: MemberFake): object {
     },
     snapshots: { sender: { underWay: 1 }, receiver: { busy: true } },
     watches: { reading: () => ({ open: 7, max: 100, waiting: 0 }) },
-    readiness: { isLeaderless: fake.leaderless ?? false, isCaughtUp: true },
+    readiness: { isCutOffFor: () => fake.leaderless ?? false, isCaughtUp: true },
     record: (of: bigint) => (of === 2n ? { name: "r2" } : undefined),
   };
 }

@@ -52,7 +52,7 @@ function problemsOf(lifecycle: Lifecycle, disk: DiskWatch, diskRefused: boolean)
     removed: lifecycle.isRemoved,
     "store-lost": lifecycle.recovery !== undefined,
     uninitialized: isBlank,
-    "no-leader": member?.readiness.isLeaderless ?? false,
+    "no-leader": member?.readiness.isCutOffFor(0) ?? false,
     "not-caught-up": member !== undefined && !member.readiness.isCaughtUp,
     "disk-refused": diskRefused,
     quota: state === "low" && reason === "quota",

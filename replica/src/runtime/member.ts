@@ -98,7 +98,7 @@ export class Member {
     this.watches = new WatchDesk({
       ...parts,
       machine: this.machine,
-      isLeaderless: () => this.readiness.isLeaderlessFor(limits.leaderlessTimeouts * electionTimeoutMs),
+      isCutOff: () => this.readiness.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs),
       needsSnapshot: () => this.readiness.needsSnapshot,
       isDiskStalled: () => this.isDiskStalled,
     });
@@ -222,7 +222,7 @@ export class Member {
 
   /** An election usually ends sooner, so other members may have a leader that this one can't reach. */
   get #isCutOff(): boolean {
-    return this.readiness.isLeaderlessFor(this.#parts.config.electionTimeoutMs);
+    return this.readiness.isCutOffFor(this.#parts.config.electionTimeoutMs);
   }
 
   /** The records of all members of the configuration in force, including those that are leaving. */

@@ -65,7 +65,7 @@ test("a member that hears its leader but can't send to it is not ready, as if it
   await clock.advance(1);
   expect(readiness.problems(leaderlessMs)).toEqual(["has no connection to the peer port of the leader"]);
   readiness.leaderIs(NO_MEMBER);
-  expect(readiness.isLeaderlessFor(leaderlessMs), "losing that leader does not make it ready").toBe(true);
+  expect(readiness.isCutOffFor(leaderlessMs), "losing that leader does not make it ready").toBe(true);
   readiness.leaderIs(2n);
   readiness.reachesLeader(true);
   expect(readiness.problems(leaderlessMs)).toEqual([]);

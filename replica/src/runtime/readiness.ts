@@ -24,10 +24,6 @@ export class Readiness {
     this.#leaderlessSinceMs = parts.clock.nowMs();
   }
 
-  get isLeaderless(): boolean {
-    return this.#leaderlessSinceMs !== undefined;
-  }
-
   get isCaughtUp(): boolean {
     return this.#caughtUp === "yes";
   }
@@ -74,7 +70,7 @@ export class Readiness {
   }
 
   /** Whether there has been no leader, or no connection to it, for so long that this member's state may be outdated. */
-  isLeaderlessFor(durationMs: number): boolean {
+  isCutOffFor(durationMs: number): boolean {
     const sinceMs = this.#unconnectedSinceMs ?? this.#leaderlessSinceMs;
     return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= durationMs;
   }
@@ -82,10 +78,9 @@ export class Readiness {
   /** The reasons why the member does not serve. A missing leader counts only after `leaderlessMs`. */
   problems(leaderlessMs: number): readonly string[] {
     const problems: string[] = [];
-    if (this.isLeaderlessFor(leaderlessMs)) {
-      problems.push(
-        this.isLeaderless ? "no leader is known" : "has no connection to the peer port of the leader",
-      );
+    if (this.isCutOffFor(leaderlessMs)) {
+      const hasLeader = this.#leaderlessSinceMs === undefined;
+      problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }
     if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");
     else if (!this.isCaughtUp) problems.push("has not caught up since its start");

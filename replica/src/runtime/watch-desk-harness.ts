@@ -22,12 +22,12 @@ export class DeskHarness {
     limits,
     metrics: noMetrics,
     machine: { store: this.store },
-    isLeaderless: () => this.isLeaderless,
+    isCutOff: () => this.isCutOff,
     needsSnapshot: () => this.needsSnapshot,
     isDiskStalled: () => this.isDiskStalled,
     failed: (error) => this.failures.push(error),
   });
-  isLeaderless = false;
+  isCutOff = false;
   needsSnapshot = false;
   isDiskStalled = false;
 
