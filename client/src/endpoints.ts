@@ -75,6 +75,10 @@ export class Endpoints {
     return this.#leader?.url;
   }
 
+  get isLeaderConnected(): boolean {
+    return this.#leader !== undefined && this.#known.get(this.#leader.url)?.connection.ready !== undefined;
+  }
+
   /** The term of the known leader; 0n without one. */
   get leaderTerm(): bigint {
     return this.#leader?.term ?? 0n;

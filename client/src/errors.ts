@@ -13,7 +13,10 @@ export interface ErrorFacts {
   readonly leaderId?: bigint;
   readonly leaderClientUrl?: string;
   readonly leaderPeerUrl?: string;
-  /** The name of the limit or of the invalid field. deadline-exceeded: `login` if the call still waited for a login. */
+  /**
+   * The name of the limit or of the invalid field. deadline-exceeded: `login` if the call still waited for a login, and
+   * `lag` if its member has not caught up.
+   */
   readonly subject?: string;
   readonly limit?: bigint;
   /**

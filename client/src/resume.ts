@@ -47,6 +47,7 @@ export async function* resume<T>(
     const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
     // Ends the request when the stream is left, whatever it is waiting for.
     const left = new AbortController();
+    let isLagging: boolean;
     try {
       const heard = (): void => {
         failures = 0;
@@ -69,10 +70,11 @@ export async function* resume<T>(
       const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
       if (isFull || !(passes(error) || isOld)) throw finalError(error);
       endpoints.failed(endpoint, performance.now());
-      if (lagging.has(error.reason)) await calls.discoverIfAlone(given);
+      isLagging = lagging.has(error.reason);
     } finally {
       left.abort();
     }
+    if (isLagging) await calls.discoverIfAlone(given);
     await pause(backoffMs(Math.min(failures, attemptsUsualMax), Math.random()), given);
   }
 }

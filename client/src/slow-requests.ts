@@ -22,6 +22,8 @@ export class SlowRequests {
   readonly #discover: () => Promise<unknown>;
   /** Slow requests at the same endpoint share a question. */
   readonly #questions = new Map<Endpoint, Promise<void>>();
+  /** When the last question was answered. Many slow requests mean a busy cluster, so they ask only a few times a second. */
+  readonly #answeredMs = new WeakMap<Endpoint, number>();
 
   /** `discover` is called if the client knows no other member, for example behind a load balancer. */
   constructor(endpoints: Endpoints, discover: () => Promise<unknown>) {
@@ -37,13 +39,13 @@ export class SlowRequests {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const before = this.#endpoints.leaderUrl;
     // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
-    const wasConnected = this.#isLeaderConnected;
+    const wasConnected = this.#endpoints.isLeaderConnected;
     let isWaiting = true;
     const check = async (): Promise<void> => {
       await this.#share(endpoint);
       if (!isRepeatable || !isWaiting) return;
       const { leaderUrl } = this.#endpoints;
-      const isNew = leaderUrl !== before || (isSmall && !wasConnected && this.#isLeaderConnected);
+      const isNew = leaderUrl !== before || (isSmall && !wasConnected && this.#endpoints.isLeaderConnected);
       if (!isNew || leaderUrl === endpoint.url) {
         // One question is not enough: a leader whose disk has stalled confirms reads until it hands over.
         timer = setTimeout(check, slowMs);
@@ -60,18 +62,17 @@ export class SlowRequests {
     });
   }
 
-  get #isLeaderConnected(): boolean {
-    const { leaderUrl } = this.#endpoints;
-    return leaderUrl !== undefined && this.#endpoints.at(leaderUrl).connection.ready !== undefined;
-  }
-
   #share(slow: Endpoint): Promise<void> {
+    if (performance.now() - (this.#answeredMs.get(slow) ?? -slowMs) < slowMs / 2) return Promise.resolve();
     const question =
       this.#questions.get(slow) ??
       this.#ask(slow)
         // The slow request reports its own failure.
         .catch(() => {})
-        .finally(() => this.#questions.delete(slow));
+        .finally(() => {
+          this.#questions.delete(slow);
+          this.#answeredMs.set(slow, performance.now());
+        });
     this.#questions.set(slow, question);
     return question;
   }

@@ -84,8 +84,8 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const beganMs = performance.now();
   const deadlineMs = beganMs + options.timeoutMs;
   let doubtful = false;
-  /** Why a member was not ready for a read. It says more than the timeout of a last, short attempt. */
-  let refusal: AttemptError | undefined;
+  /** Why a member was not ready for a read. It says more than a timeout of the next attempt there. */
+  let refusal: { readonly endpoint: Endpoint | undefined; readonly error: AttemptError } | undefined;
   for (let attempts = 1; ; attempts++) {
     throwIfCanceled(options, doubtful);
     const nowMs = performance.now();
@@ -123,14 +123,14 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       const hasFailed = blamesEndpoint(error, isRepeatable(options));
       if (hasFailed && endpoint !== undefined) endpoints.failed(endpoint, failedMs, failure);
       endpoints.observeError(error.facts);
-      if (error.reason !== "deadline-exceeded")
-        refusal = !options.write && error.reason === "not-ready" ? error : undefined;
+      if (!options.write && error.reason === "not-ready") refusal = { endpoint, error };
+      else if (error.reason !== "deadline-exceeded" || refusal?.endpoint !== endpoint) refusal = undefined;
       const decision = decideRetry({
         write: options.write,
         once: isRepeatable(options),
         doubtful,
         unknownAdvice: options.unknownAdvice,
-        error: refusal ?? error,
+        error: refusal?.error ?? error,
         attempts,
         elapsedMs: failedMs - beganMs,
         remainingMs: deadlineMs - failedMs,
