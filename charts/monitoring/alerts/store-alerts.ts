@@ -194,13 +194,20 @@ function leaderChangesOften(timing: Timing): Alert {
   return {
     name: "RstoreLeaderChangesOften",
     severity: "warning",
-    expr: `max ${byStore} (increase(rstore_raft_leader_changes_total[${timing.duration("15m")}])) > 3`,
+    // increase() extrapolates to the ends of its range: three changes give a little more than 3.
+    expr: `max ${byStore} (floor(increase(rstore_raft_leader_changes_total[${timing.duration("15m")}]))) > 3`,
     summary: `${aStore} changes its leader often`,
     description:
       `The leader of ${aStore} changed {{ $value | printf "%.0f" }} times in 15 minutes; each change stops ` +
       "writes for about a second.",
-    fires: [{ series: changes("0+0.5x20", "0+0.4x20", "0x20"), at: "20m", labels: storeLabels, value: "8" }],
-    quiet: [{ series: changes("0x10 1x10", "0x12 2x8", "0x20"), at: "20m" }],
+    fires: [
+      { series: changes("0x10 1 2 3 4x7", "0x12 2x8", "0x20"), at: "20m", labels: storeLabels, value: "4" },
+    ],
+    quiet: [
+      { series: changes("0x10 1x10", "0x12 2x8", "0x20"), at: "20m" },
+      // A rolling change of three pods. The samples cover only a part of the range, so increase() extrapolates.
+      { series: changes("_x10 5 6 7 8x7", "0x20", "0x20"), at: "20m" },
+    ],
   };
 }
 

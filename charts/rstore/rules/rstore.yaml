@@ -63,7 +63,7 @@ groups:
           description: "The leader of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} hears from just a majority of the voters: losing one more stops all writes."
           runbook: docs/runbooks/store.md#rstoreonelossfromoutage
       - alert: RstoreLeaderChangesOften
-        expr: max by (namespace, store) (increase(rstore_raft_leader_changes_total[15m])) > 3
+        expr: max by (namespace, store) (floor(increase(rstore_raft_leader_changes_total[15m]))) > 3
         labels:
           severity: warning
         annotations:
