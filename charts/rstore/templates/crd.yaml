@@ -1458,7 +1458,7 @@ spec:
                       type: string
                       pattern: ^[0-9a-f]{16}$
                     time:
-                      description: The state at this time.
+                      description: The state at this time. Changes of the last 10 seconds before it may be missing.
                       type: string
                       format: date-time
                     revision:

@@ -97,7 +97,9 @@ export const restoreSchema = z
       .regex(/^[0-9a-f]{16}$/)
       .optional()
       .describe("The `clusterId` of the lost store. Needed if the place has backups of several."),
-    time: timestamp.optional().describe("The state at this time."),
+    time: timestamp
+      .optional()
+      .describe("The state at this time. Changes of the last 10 seconds before it may be missing."),
     revision: z
       .number()
       .int()
