@@ -177,6 +177,18 @@ describe("the configuration", () => {
     expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: false });
   });
 
+  it.each([
+    { matchIndex: 990n, caughtUp: false },
+    { matchIndex: 1_000n, caughtUp: true },
+  ])("counts a member that the leader probes as caught up only without lag: %o", async (expected) => {
+    const progress = [{ memberId: 11n, matchIndex: expected.matchIndex, active: true, state: "probe" }];
+    const configuration = await observeConfiguration(
+      [await asked(Role.LEADER, () => ({ ...list, progress }))],
+      slotOf,
+    );
+    expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: expected.caughtUp });
+  });
+
   it("is unknown when nobody leads, or the supposed leader gives no linearizable answer", async () => {
     const refuse = (): List => {
       throw new Error("no quorum");

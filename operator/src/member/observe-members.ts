@@ -171,9 +171,13 @@ function configurationFrom(
   };
 }
 
-/** The lag does not tell whether a member needs a snapshot: a few large entries fill the leader's log. */
+/**
+ * The lag does not tell whether a member needs a snapshot: a few large entries fill the leader's log. A member that
+ * has just come back is probed until its snapshot has been created.
+ */
 function hasCaughtUp({ active, state, matchIndex }: Progress, commitIndex: bigint): boolean {
-  return active && state !== "snapshot" && matchIndex + caughtUpLagEntries >= commitIndex;
+  const lagMax = state === "probe" ? 0n : caughtUpLagEntries;
+  return active && state !== "snapshot" && matchIndex + lagMax >= commitIndex;
 }
 
 function kindOf(kind: WireKind): MemberKind {
