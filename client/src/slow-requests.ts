@@ -4,7 +4,7 @@ import { askForLeader } from "./follow-successor.ts";
 
 /** Less than the timeout for the renewal of the shortest lease. */
 const slowMs = 500;
-/** A slow link carries this much in less than `slowMs`. */
+/** A request up to this size takes less than `slowMs`, even on a slow link. */
 export const smallMaxBytes = 16 * 1_024;
 
 export interface RequestTraits {

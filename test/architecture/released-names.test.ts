@@ -54,7 +54,7 @@ function membersOf(object: object | null): string[] {
   return [...Object.getOwnPropertyNames(object), ...membersOf(Object.getPrototypeOf(object))];
 }
 
-/** How to list names in a checkout. The two references are generated from the code. */
+/** Lists each kind of name in a checkout. Metrics and settings are read from references that are generated from the code. */
 const namesIn: Readonly<Record<string, (checkout: string) => string[] | Promise<string[]>>> = {
   metrics: (checkout) => read(checkout, "docs/reference/metrics.md").match(/(?<=^\| `)\w+/gm) ?? [],
   "settings of the replica": (checkout) =>

@@ -95,8 +95,9 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.message.includes("requires a certificate")) {
         return "give yours with --cert-file and --key-file: `rstore certificates --admin NAME` makes one.";
       }
-      if (/use an https? URL/.test(error.message))
+      if (/use an https? URL/.test(error.message)) {
         return "change the URL in --endpoints or RSTORE_ENDPOINTS.";
+      }
       if (/Protocol error|answered HTTP/.test(error.message)) {
         return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
       }

@@ -164,8 +164,9 @@ export class EtcdClient {
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
     if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
     // A member with a stalled disk fails reads, but keeps its watches open and sends them no changes.
-    if (this.#watched !== this.#member)
+    if (this.#watched !== this.#member) {
       this.#watchEnding?.abort(new ConnectError(problemOf(thrown), Code.Unavailable));
+    }
     await pause(retryMs);
     if (this.#isClosed) throw thrown;
   }

@@ -115,8 +115,8 @@ export class Follower {
   }
 
   /**
-   * A watch reports old revisions while its connection is saturated, and while it waits for writes to rstore.
-   * It also does at a stalled member. The read fails there, which moves the watch to another member.
+   * A watch reports old revisions while its connection is saturated, while it waits for writes to rstore, and while its
+   * member is stalled. At a stalled member this read fails, which moves the watch to another member.
    */
   async #poll(signal: AbortSignal): Promise<void> {
     const isBusy = this.#range.client.trafficMeter();
