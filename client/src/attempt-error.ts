@@ -1,6 +1,6 @@
 import { type ErrorDetail, Outcome as WireOutcome, Reason as WireReason } from "@rstore/proto/rstore/v1/kv";
 import { reasonFromWire } from "@rstore/proto/words/wire-reasons";
-import { type ErrorFacts, type Reason, RstoreError } from "./errors.ts";
+import { type ErrorFacts, loginSubject, type Reason, RstoreError } from "./errors.ts";
 
 /**
  * The failure of one attempt, before the client decides whether to retry. It is internal: callers see RstoreError.
@@ -43,15 +43,9 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 
-const loginSubject = "login";
-
 /** The time of a call ended while it waited for a login. Nothing else was sent. */
 export function lateLogin(message: string): AttemptError {
   return new AttemptError("deadline-exceeded", message, { applied: "no", facts: { subject: loginSubject } });
-}
-
-export function isLateLogin({ reason, facts }: RstoreError): boolean {
-  return reason === "deadline-exceeded" && facts.subject === loginSubject;
 }
 
 /** Whether the next attempt should go to another endpoint. A member that is cut off lets calls time out. */

@@ -48,6 +48,12 @@ export class RstoreError extends Error {
   }
 }
 
+export const loginSubject = "login";
+
+export function isLateLogin({ reason, facts }: RstoreError): boolean {
+  return reason === "deadline-exceeded" && facts.subject === loginSubject;
+}
+
 /** A program may load this library by `import` and by `require`. `instanceof` recognizes the errors of both copies. */
 const mark = Symbol.for("@rstore/client/RstoreError");
 Object.defineProperty(RstoreError.prototype, mark, { value: true });

@@ -1,8 +1,7 @@
 import type { Command } from "commander";
-import { isLateLogin } from "../attempt-error.ts";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
-import { RstoreError } from "../errors.ts";
+import { isLateLogin, RstoreError } from "../errors.ts";
 import type { HashResult, ReplicaStatus } from "../types.ts";
 import { version } from "../version.ts";
 import { example } from "./arguments.ts";
