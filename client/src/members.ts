@@ -46,7 +46,12 @@ export function memberListFrom(response: ListMembersResponse): MemberList {
         progress:
           known === undefined
             ? undefined
-            : { matchIndex: known.matchIndex, active: known.active, state: known.state },
+            : {
+                matchIndex: known.matchIndex,
+                active: known.active,
+                state: known.state,
+                ...(known.lagging && { lagging: true as const }),
+              },
       };
     }),
     configurationIndex: response.configurationIndex,

@@ -49,12 +49,12 @@ export function isInForce(list: MemberList, target: readonly TargetMember[]): bo
   return target.every(({ id, kind }) => kinds.get(id) === kind);
 }
 
-/** Whether the leader replicates to these members and they have all entries up to `index`. */
+/** Whether the leader replicates to these members, they don't lag, and they have all entries up to `index`. */
 export function caughtUp(list: MemberList, ids: Iterable<bigint>, index: bigint): boolean {
   const members = new Map(list.members.map((member) => [member.id, member]));
   for (const id of ids) {
     const progress = members.get(id)?.progress;
-    if (progress === undefined || !progress.active) return false;
+    if (progress === undefined || !progress.active || progress.lagging) return false;
     if (progress.state !== "replicate" || progress.matchIndex < index) return false;
   }
   return true;

@@ -366,6 +366,8 @@ export interface MemberProgress {
   readonly active: boolean;
   /** probe, replicate or snapshot. */
   readonly state: string;
+  /** True if the member lacks entries that were committed some seconds ago. */
+  readonly lagging?: true;
 }
 
 export interface MemberList {

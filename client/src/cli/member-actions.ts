@@ -52,7 +52,8 @@ async function listTable(list: MemberList): Promise<string> {
 
 function progressText({ progress }: Member): string {
   if (progress === undefined) return "";
-  return progress.active ? `${progress.state} at ${progress.matchIndex}` : "no contact";
+  if (!progress.active) return "no contact";
+  return `${progress.state} at ${progress.matchIndex}${progress.lagging ? ", lagging" : ""}`;
 }
 
 async function printList(context: CommandContext, list: MemberList): Promise<void> {

@@ -20,6 +20,7 @@ let members: FakeMember[];
 let index: bigint;
 let changes: ChangeMembershipRequest[];
 let caughtUpAfterLists: number;
+let lagsForLists: number;
 
 beforeEach(async () => {
   [leader, newcomer] = [await new FakeReplica().start(), await new FakeReplica().start()];
@@ -28,6 +29,7 @@ beforeEach(async () => {
   index = 10n;
   changes = [];
   caughtUpAfterLists = 0;
+  lagsForLists = 0;
   leader.hooks = {
     maintenance: { status: () => ({ header: leader.header(), commitIndex: 50n }) },
     cluster: {
@@ -41,6 +43,7 @@ beforeEach(async () => {
           active: true,
           state: "replicate",
           matchIndex: kind === MemberKind.LEARNER && caughtUpAfterLists-- > 0 ? 3n : 50n,
+          lagging: kind === MemberKind.LEARNER && lagsForLists-- > 0,
         })),
       }),
     },
@@ -101,6 +104,14 @@ test("add: learner, then voter after it has caught up; each change contains the 
   expect(added.stderr).toContain("waiting for d to catch up");
   const list = JSON.parse(added.stdout);
   expect(list.members.at(-1)).toMatchObject({ id: "0000000000000004", name: "d", clientUrl: "http://d:1" });
+});
+
+test("a learner that lags is listed as lagging, and is promoted only when it keeps up", async () => {
+  members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
+  lagsForLists = 8;
+  expect((await rstore("member", "list")).stdout.match(/replicate at 50, lagging/g)).toHaveLength(1);
+  expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
+  expect(lagsForLists).toBeLessThan(0);
 });
 
 test("add can be repeated: after an interrupted addition the learner is only promoted", async () => {

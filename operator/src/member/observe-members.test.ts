@@ -168,14 +168,17 @@ describe("the configuration", () => {
     });
   });
 
-  it("does not count a member that needs a snapshot as caught up, however few entries it lacks", async () => {
-    const progress = [{ memberId: 11n, matchIndex: 990n, active: true, state: "snapshot" }];
-    const configuration = await observeConfiguration(
-      [await asked(Role.LEADER, () => ({ ...list, progress }))],
-      slotOf,
-    );
-    expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: false });
-  });
+  it.each([{ state: "snapshot" }, { state: "replicate", lagging: true }])(
+    "does not count a member that is behind as caught up, however few entries it lacks: %o",
+    async (behind) => {
+      const progress = [{ memberId: 11n, matchIndex: 990n, active: true, ...behind }];
+      const configuration = await observeConfiguration(
+        [await asked(Role.LEADER, () => ({ ...list, progress }))],
+        slotOf,
+      );
+      expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: false });
+    },
+  );
 
   it.each([
     { matchIndex: 990n, caughtUp: false },

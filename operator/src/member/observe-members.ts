@@ -24,7 +24,7 @@ export interface ObservedReplica {
   readonly status: StatusResponse | undefined;
 }
 
-/** A member with a smaller lag counts as caught up. */
+/** A member that lacks more has not caught up. */
 const caughtUpLagEntries = 500n;
 
 /**
@@ -134,7 +134,8 @@ async function observeByFollowers(
 }
 
 type AskedReplica = ObservedReplica & { readonly address: ReplicaAddress };
-type Progress = Pick<MemberProgress, "memberId" | "matchIndex" | "active"> & { readonly state?: string };
+type Progress = Pick<MemberProgress, "memberId" | "matchIndex" | "active"> &
+  Partial<Pick<MemberProgress, "state" | "lagging">>;
 type Listing = Omit<ListMembersResponse, "progress"> & { readonly progress: readonly Progress[] };
 
 /** 0: no leader is known. */
@@ -172,12 +173,12 @@ function configurationFrom(
 }
 
 /**
- * The lag does not tell whether a member needs a snapshot: a few large entries fill the leader's log. A member that
- * has just come back is probed until its snapshot has been created.
+ * The count of entries is not enough: a few large ones take minutes over a slow link, and can fill the leader's log. A
+ * member that has just come back is probed until its snapshot has been created.
  */
-function hasCaughtUp({ active, state, matchIndex }: Progress, commitIndex: bigint): boolean {
+function hasCaughtUp({ active, state, lagging, matchIndex }: Progress, commitIndex: bigint): boolean {
   const lagMax = state === "probe" ? 0n : caughtUpLagEntries;
-  return active && state !== "snapshot" && matchIndex + lagMax >= commitIndex;
+  return active && !lagging && state !== "snapshot" && matchIndex + lagMax >= commitIndex;
 }
 
 function kindOf(kind: WireKind): MemberKind {

@@ -6,6 +6,7 @@ import { isVoter } from "./confchange/configuration.ts";
 import type { ConfigurationStack } from "./confchange/configuration-stack.ts";
 import { loadConfigurations } from "./load-configurations.ts";
 import { RaftLog } from "./log.ts";
+import { PastCommit } from "./past-commit.ts";
 import { higher } from "./position.ts";
 import { ReadIndexState } from "./read-index-state.ts";
 import { Tracker } from "./tracker/tracker.ts";
@@ -92,6 +93,8 @@ export class Raft {
   termStartIndex = 0n;
   /** Leader: sizes of its entries that are not committed yet. */
   readonly uncommitted = new ByteLedger();
+  /** Leader: a member that lacks this index lags. */
+  readonly pastCommit: PastCommit;
   transfer: Transfer | undefined;
   /** Leader: followers may need an append. Appends are sent when a Ready is taken. */
   appendsPending = false;
@@ -117,6 +120,7 @@ export class Raft {
     this.durableHardState = hardState;
     this.configurations = loadConfigurations(this.log, initial);
     this.tracker = new Tracker(options);
+    this.pastCommit = new PastCommit(options.electionTimeoutTicks);
     this.reads = new ReadIndexState(options);
     this.resetElectionTimer();
   }
@@ -205,6 +209,7 @@ export class Raft {
     this.setLeader(this.id);
     this.termStartIndex = this.log.lastIndex + 1n;
     this.uncommitted.reset(this.termStartIndex);
+    this.pastCommit.reset(this.log.committed);
     this.#trackMembers();
     for (const id of granted) {
       const progress = this.tracker.member(id);

@@ -14,6 +14,8 @@ export interface MemberStatus {
   readonly pendingSnapshotIndex: bigint;
   /** The log no longer has the entries that the member lacks. True also before a snapshot is sent. */
   readonly needsSnapshot: boolean;
+  /** The member lacks entries that were committed some election timeouts ago. */
+  readonly lagging: boolean;
   /** Whether the leader has heard from the member within an election timeout. */
   readonly recentActive: boolean;
   readonly inflightMessages: number;
@@ -91,6 +93,8 @@ export function statusOf(raft: Raft): Status {
 function memberStatus(raft: Raft, progress: Progress): MemberStatus {
   const { id, match, next, state, paused, pendingSnapshotIndex, inflights } = progress;
   const isSelf = id === raft.id;
+  // While a member is probed, its log may reach further than `match`.
+  const reachedIndex = isSelf || state === "replicate" ? match : next - 1n;
   return {
     id,
     match,
@@ -99,6 +103,7 @@ function memberStatus(raft: Raft, progress: Progress): MemberStatus {
     paused: !isSelf && paused,
     pendingSnapshotIndex,
     needsSnapshot: state === "snapshot" || (!isSelf && next < raft.log.firstIndex),
+    lagging: reachedIndex < raft.pastCommit.index,
     recentActive: isSelf || progress.wasHeardWithin(raft.options.electionTimeoutTicks, raft.nowTick),
     inflightMessages: inflights.count,
     inflightBytes: inflights.bytes,

@@ -56,6 +56,7 @@ export function tickLeader(raft: Raft): void {
   }
   tickTransfer(raft);
   tickLeavers(raft);
+  raft.pastCommit.tick(raft.log.committed);
   announceCommit(raft);
   raft.heartbeatElapsedTicks++;
   if (raft.heartbeatElapsedTicks < raft.options.heartbeatTicks) return;

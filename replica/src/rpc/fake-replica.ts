@@ -179,7 +179,7 @@ export class FakeReplica implements ReplicaApi, StateReads {
     await this.#record({ name: "listMembers", options });
     const { memberId, name, peerUrl, clientUrl } = this.identity();
     const member = { id: memberId, name, peerUrl, clientUrl, joinedIndex: 1n, kind: "voter" } as const;
-    const progress = { memberId, matchIndex: 9n, active: true, state: "replicate" } as const;
+    const progress = { memberId, matchIndex: 9n, active: true, state: "replicate", lagging: false } as const;
     return {
       members: [member],
       invitations: [],

@@ -14,6 +14,7 @@ function listingOf(
       matchIndex: 9n,
       active,
       state: "replicate",
+      lagging: false,
     })),
   };
 }
@@ -50,7 +51,12 @@ describe("a replica that asks for a place", () => {
   test("gets no vote before it has caught up (A6)", () => {
     const listing = listingOf([1, "voter", true], [2, "learner", true]);
     const [leader, learner] = listing.progress;
-    for (const change of [{ active: false }, { state: "snapshot" }, { matchIndex: 4n }] as const) {
+    for (const change of [
+      { active: false },
+      { state: "snapshot" },
+      { matchIndex: 4n },
+      { lagging: true },
+    ] as const) {
       const progress = [leader!, { ...learner!, ...change }];
       expect(planFor(2, { ...listing, progress })).toBeUndefined();
     }

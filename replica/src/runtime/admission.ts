@@ -167,13 +167,14 @@ function refuseSharedAddress(
   });
 }
 
-/** Whether the learner has everything up to the entry that added it. */
+/** Whether the learner has everything up to the entry that added it, and keeps up with later ones. */
 function hasCaughtUp(
   { id, joinedIndex }: ListedMember,
   { progress }: Pick<MemberListing, "progress">,
 ): boolean {
   const reached = progress.find(({ memberId }) => memberId === id);
-  return reached?.active === true && reached.state === "replicate" && reached.matchIndex >= joinedIndex;
+  if (reached === undefined || !reached.active || reached.lagging) return false;
+  return reached.state === "replicate" && reached.matchIndex >= joinedIndex;
 }
 
 function targetFrom({ id, name, peerUrl, clientUrl, kind }: ListedMember): TargetMember {

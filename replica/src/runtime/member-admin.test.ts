@@ -47,7 +47,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("while members catch up by a snapshot", () => {
+describe.each(["needsSnapshot", "lagging"])("while members catch up (%s)", (sign) => {
   /** A leader with the voters 1, 2 and 3 and the learner 4. Its core accepts every change. */
   function leaderWith(behind: readonly bigint[]): Member {
     const ids = [1n, 2n, 3n, 4n];
@@ -55,7 +55,7 @@ describe("while members catch up by a snapshot", () => {
     const members = ids.map((id) => ({
       id,
       recentActive: true,
-      needsSnapshot: behind.includes(id),
+      [sign]: behind.includes(id),
     }));
     return {
       ...leaderThatApplied(20n, new Map()),

@@ -6,7 +6,7 @@ import type { TransferRefusal } from "../raft/transfer.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
-import { changeRefusalError, memberKind, recordsForTarget, refuseDuringSnapshot } from "./membership.ts";
+import { changeRefusalError, memberKind, recordsForTarget, refuseWhileCatchingUp } from "./membership.ts";
 import {
   type CallOptions,
   type Invitation,
@@ -33,11 +33,12 @@ function listingOf(member: Member): MemberListing {
     configurationIndex: index,
     joint,
     committed: configurationCommitted,
-    progress: members.map(({ id, match, recentActive, state, needsSnapshot }) => ({
+    progress: members.map(({ id, match, recentActive, state, needsSnapshot, lagging }) => ({
       memberId: id,
       matchIndex: match,
       active: recentActive,
       state: recentActive && needsSnapshot ? "snapshot" : state,
+      lagging,
     })),
   };
 }
@@ -64,7 +65,7 @@ export async function changeMembership(
     const { lastIndex, members } = member.node.status();
     const records = recordsForTarget(member.records, current, target, lastIndex + 1n);
     const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
-    refuseDuringSnapshot(members, current, voters);
+    refuseWhileCatchingUp(members, current, voters);
     const invitations = change.invitations ?? decodeInvitations(current.context);
     if (invitations.length > 0) member.clusterVersion.expect(TRANSACTIONS_VERSION, "an invitation");
     const result = member.node.proposeConfiguration(change.expectedIndex, {

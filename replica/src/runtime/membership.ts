@@ -79,25 +79,25 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
 }
 
 /**
- * A member that receives a snapshot answers heartbeats, and may lack only a few entries, so the core counts it as live.
- * But it acknowledges nothing until the snapshot has arrived. No write is committed while a majority needs it.
+ * A member that catches up answers heartbeats, and may lack only a few entries, so the core counts it as live. But it
+ * acknowledges no new entry until it has the older ones. No write is committed while a majority needs it.
  */
-export function refuseDuringSnapshot(
-  progress: readonly Pick<MemberStatus, "id" | "needsSnapshot" | "recentActive">[],
+export function refuseWhileCatchingUp(
+  progress: readonly Pick<MemberStatus, "id" | "lagging" | "needsSnapshot" | "recentActive">[],
   current: Pick<Configuration, "voters">,
   voters: readonly MemberId[],
 ): void {
   const promoted = voters.filter((id) => !current.voters.includes(id));
   if (promoted.length === 0 && voters.length === current.voters.length) return;
   const live = progress.filter(({ id, recentActive }) => recentActive && voters.includes(id));
-  const behind = live.filter(({ needsSnapshot }) => needsSnapshot).map(({ id }) => id);
+  const behind = live.filter(({ lagging, needsSnapshot }) => lagging || needsSnapshot).map(({ id }) => id);
   const learner = behind.find((id) => promoted.includes(id));
   if (learner !== undefined) {
-    const message = `member ${formatId(learner)} cannot vote yet: it catches up by a snapshot; wait until it has caught up`;
+    const message = `member ${formatId(learner)} cannot vote yet: it is behind the leader; wait until it has caught up`;
     throw new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
   }
   if (behind.length === 0 || live.length - behind.length > voters.length / 2) return;
-  const message = `the change needs members that catch up by a snapshot: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
+  const message = `the change needs members that are behind the leader: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
   throw new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
 }
 

@@ -135,6 +135,7 @@ export interface MemberListing {
     readonly matchIndex: bigint;
     readonly active: boolean;
     readonly state: "probe" | "replicate" | "snapshot";
+    readonly lagging: boolean;
   }[];
 }
 

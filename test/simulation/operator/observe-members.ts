@@ -90,7 +90,9 @@ function listMembers(caller: ReplicaCaller, slot: SlotObjects) {
   );
 }
 
-type Progress = Pick<MemberListing["progress"][number], "memberId" | "matchIndex" | "active">;
+type Progress = Pick<MemberListing["progress"][number], "memberId" | "matchIndex" | "active"> & {
+  readonly lagging?: boolean;
+};
 type Listing = Omit<MemberListing, "progress"> & { readonly progress: readonly Progress[] };
 
 function configurationFrom(
@@ -104,7 +106,8 @@ function configurationFrom(
     const of = progress.get(id);
     const active = id === leader || of?.active === true;
     const caughtUp =
-      id === leader || (of !== undefined && active && of.matchIndex + CAUGHT_UP_LAG >= commitIndex);
+      id === leader ||
+      (of !== undefined && active && !of.lagging && of.matchIndex + CAUGHT_UP_LAG >= commitIndex);
     return { id: idText(id), name, slot: slotOfName(name), kind: kind as MemberKind, active, caughtUp };
   });
   return {

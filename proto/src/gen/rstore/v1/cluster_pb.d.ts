@@ -144,6 +144,13 @@ export declare type MemberProgress = Message<"rstore.v1.MemberProgress"> & {
    * @generated from field: string state = 4;
    */
   state: string;
+
+  /**
+   * The member lacks entries that were committed two to four election timeouts ago. Replicas of 0.1.0 never set it.
+   *
+   * @generated from field: bool lagging = 5;
+   */
+  lagging: boolean;
 };
 
 /**
