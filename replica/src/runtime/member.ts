@@ -26,7 +26,7 @@ import { PeerDirectory } from "./peer-directory.ts";
 import { Proposals } from "./proposals.ts";
 import { RaftLoop, type RaftLoopEffects } from "./raft-loop.ts";
 import { raftOptions, sleepMaxTicks } from "./raft-options.ts";
-import { Readiness } from "./readiness.ts";
+import { type LeaderContact, Readiness } from "./readiness.ts";
 import { type MemberRecord, type ReadOptions, ReplicaError } from "./replica-api.ts";
 import { canFailOver } from "./request-context.ts";
 import { RequestStages } from "./request-stages.ts";
@@ -98,7 +98,7 @@ export class Member {
     this.watches = new WatchDesk({
       ...parts,
       machine: this.machine,
-      isCutOff: () => this.readiness.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs),
+      isLongCutOff: () => this.readiness.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs),
       needsSnapshot: () => this.readiness.needsSnapshot,
       isDiskStalled: () => this.isDiskStalled,
     });
@@ -216,8 +216,9 @@ export class Member {
     );
   }
 
-  get #reachesLeader(): boolean {
-    return this.leader !== NO_MEMBER && !this.#parts.transport.isDisconnected(this.leader);
+  get #leaderContact(): LeaderContact {
+    if (this.leader === NO_MEMBER) return "unknown";
+    return this.#parts.transport.isDisconnected(this.leader) ? "unreachable" : "reachable";
   }
 
   /** An election usually ends sooner, so other members may have a leader that this one can't reach. */
@@ -366,7 +367,6 @@ export class Member {
     const { metrics, clock } = this.#parts;
     const before = this.#softState;
     this.#softState = state;
-    this.readiness.leaderIs(state.leader);
     if (before.role !== state.role || before.leader !== state.leader) {
       this.#log.roleChanged(state, this.node.term);
     }
@@ -382,7 +382,7 @@ export class Member {
       this.#log.configurationChanged(this.node.configuration);
     }
     this.#log.progressed({ term: this.node.term, compactedRevision: this.machine.store.compactedRevision });
-    this.readiness.reachesLeader(this.#reachesLeader);
+    this.readiness.leaderIs(this.#leaderContact);
     this.readiness.confirm();
     this.#waiters.check(nowMs);
     this.writes.turnEnded(nowMs);

@@ -1,5 +1,4 @@
 import { beforeEach, expect, test } from "vitest";
-import { NO_MEMBER } from "../raft/types.ts";
 import { limits } from "./limits.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
@@ -30,7 +29,7 @@ const ask = (): bigint[] => {
 };
 
 async function catchUp(): Promise<void> {
-  readiness.leaderIs(1n);
+  readiness.leaderIs("reachable");
   for (const requestId of ask()) reads.confirmed([{ requestId, index: 5n }]);
   reads.serve(5n);
   await clock.settle();
@@ -38,7 +37,7 @@ async function catchUp(): Promise<void> {
 
 test("a member is not ready before a linearizable read has succeeded", async () => {
   expect(readiness.problems(leaderlessMs)).toEqual([behind]);
-  readiness.leaderIs(1n);
+  readiness.leaderIs("reachable");
   for (const requestId of ask()) reads.confirmed([{ requestId, index: 5n }]);
   reads.serve(4n);
   await clock.settle();
@@ -49,7 +48,7 @@ test("a member is not ready before a linearizable read has succeeded", async () 
 });
 
 test("a read that could not be confirmed is repeated", async () => {
-  readiness.leaderIs(1n);
+  readiness.leaderIs("reachable");
   expect(ask()).toHaveLength(1);
   await clock.advance(limits.catchUpAskMs + 1);
   reads.expire(clock.nowMs());
@@ -59,15 +58,14 @@ test("a read that could not be confirmed is repeated", async () => {
 
 test("a member that hears its leader but can't send to it is not ready, as if it had no leader (C1)", async () => {
   await catchUp();
-  readiness.reachesLeader(false);
+  readiness.leaderIs("unreachable");
   await clock.advance(leaderlessMs - 1);
   expect(readiness.problems(leaderlessMs)).toEqual([]);
   await clock.advance(1);
   expect(readiness.problems(leaderlessMs)).toEqual(["has no connection to the peer port of the leader"]);
-  readiness.leaderIs(NO_MEMBER);
+  readiness.leaderIs("unknown");
   expect(readiness.isCutOffFor(leaderlessMs), "losing that leader does not make it ready").toBe(true);
-  readiness.leaderIs(2n);
-  readiness.reachesLeader(true);
+  readiness.leaderIs("reachable");
   expect(readiness.problems(leaderlessMs)).toEqual([]);
 });
 
@@ -94,15 +92,15 @@ test("a member that needs a snapshot sends readers to other members long before 
 test("an election does not make a member unready, but three election timeouts without a leader do (C4)", async () => {
   await catchUp();
   await clock.advance(60_000);
-  readiness.leaderIs(NO_MEMBER);
+  readiness.leaderIs("unknown");
   await clock.advance(leaderlessMs - 1);
-  readiness.leaderIs(NO_MEMBER);
+  readiness.leaderIs("unknown");
   expect(readiness.problems(leaderlessMs)).toEqual([]);
   expect(readiness.problems(0)).toEqual([noLeader]);
   await clock.advance(1);
   expect(readiness.problems(leaderlessMs)).toEqual([noLeader]);
-  readiness.leaderIs(2n);
+  readiness.leaderIs("reachable");
   expect(readiness.problems(leaderlessMs)).toEqual([]);
-  readiness.leaderIs(NO_MEMBER);
+  readiness.leaderIs("unknown");
   expect(readiness.problems(leaderlessMs), "each period without a leader starts again").toEqual([]);
 });

@@ -1,4 +1,3 @@
-import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
@@ -9,19 +8,21 @@ interface ReadinessParts {
   readonly reads: LinearizableReads;
 }
 
+/** On a link that works in one direction a member hears the heartbeats of its leader, but can't reach it. */
+export type LeaderContact = "unknown" | "unreachable" | "reachable";
+
 /** Whether a member serves linearizable requests, as far as it knows without asking others (C4). */
 export class Readiness {
   readonly #parts: ReadinessParts;
   #caughtUp: "no" | "asking" | "yes" = "no";
   #needsSnapshot = false;
-  /** Undefined while a leader is known. */
-  #leaderlessSinceMs: number | undefined;
+  #leader: LeaderContact = "unknown";
   /** Undefined while this member leads, or can send to its leader. */
-  #unconnectedSinceMs: number | undefined;
+  #cutOffSinceMs: number | undefined;
 
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
-    this.#leaderlessSinceMs = parts.clock.nowMs();
+    this.#cutOffSinceMs = parts.clock.nowMs();
   }
 
   get isCaughtUp(): boolean {
@@ -40,20 +41,15 @@ export class Readiness {
     if (this.#caughtUp === "yes") this.#caughtUp = "no";
   }
 
-  leaderIs(leader: MemberId): void {
-    if (leader !== NO_MEMBER) this.#leaderlessSinceMs = undefined;
-    else this.#leaderlessSinceMs ??= this.#parts.clock.nowMs();
-  }
-
-  /** On a link that works in one direction a member hears the heartbeats of its leader, but receives no entries. */
-  reachesLeader(isReached: boolean): void {
-    if (isReached) this.#unconnectedSinceMs = undefined;
-    else this.#unconnectedSinceMs ??= this.#parts.clock.nowMs();
+  leaderIs(contact: LeaderContact): void {
+    this.#leader = contact;
+    if (contact === "reachable") this.#cutOffSinceMs = undefined;
+    else this.#cutOffSinceMs ??= this.#parts.clock.nowMs();
   }
 
   /** A successful linearizable read shows that this member has caught up. Starts such a read until one succeeds. */
   confirm(): void {
-    if (this.#caughtUp !== "no" || this.#leaderlessSinceMs !== undefined) return;
+    if (this.#caughtUp !== "no" || this.#leader === "unknown") return;
     this.#caughtUp = "asking";
     const { clock, limits, reads } = this.#parts;
     reads
@@ -71,7 +67,7 @@ export class Readiness {
 
   /** Whether there has been no leader, or no connection to it, for so long that this member's state may be outdated. */
   isCutOffFor(durationMs: number): boolean {
-    const sinceMs = this.#unconnectedSinceMs ?? this.#leaderlessSinceMs;
+    const sinceMs = this.#cutOffSinceMs;
     return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= durationMs;
   }
 
@@ -79,7 +75,7 @@ export class Readiness {
   problems(leaderlessMs: number): readonly string[] {
     const problems: string[] = [];
     if (this.isCutOffFor(leaderlessMs)) {
-      const hasLeader = this.#leaderlessSinceMs === undefined;
+      const hasLeader = this.#leader !== "unknown";
       problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }
     if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");

@@ -22,12 +22,12 @@ export class DeskHarness {
     limits,
     metrics: noMetrics,
     machine: { store: this.store },
-    isCutOff: () => this.isCutOff,
+    isLongCutOff: () => this.isLongCutOff,
     needsSnapshot: () => this.needsSnapshot,
     isDiskStalled: () => this.isDiskStalled,
     failed: (error) => this.failures.push(error),
   });
-  isCutOff = false;
+  isLongCutOff = false;
   needsSnapshot = false;
   isDiskStalled = false;
 

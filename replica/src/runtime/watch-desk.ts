@@ -16,7 +16,7 @@ interface WatchDeskParts {
   readonly metrics: RuntimeMetrics;
   readonly machine: Pick<StateMachine, "store">;
   /** Whether this member has had no leader, or no connection to it, for three election timeouts. */
-  readonly isCutOff: () => boolean;
+  readonly isLongCutOff: () => boolean;
   readonly needsSnapshot: () => boolean;
   /** A member whose disk has stalled acknowledges nothing, so the leader soon sends it no more entries. */
   readonly isDiskStalled: () => boolean;
@@ -138,7 +138,7 @@ export class WatchDesk {
 
   /** Whether this member may lack new changes. It reports no progress then, so that clients move to another one. */
   get #isStale(): boolean {
-    return this.#parts.isCutOff() || this.#parts.needsSnapshot() || this.#parts.isDiskStalled();
+    return this.#parts.isLongCutOff() || this.#parts.needsSnapshot() || this.#parts.isDiskStalled();
   }
 
   #tellProgress(stream: OpenStream, intervalMs: number): void {
@@ -185,7 +185,7 @@ export class WatchDesk {
 
   /** Called at the end of a turn, when the store may have new revisions. */
   turnEnded(): void {
-    if (this.#parts.isCutOff()) this.#endWithoutLeader();
+    if (this.#parts.isLongCutOff()) this.#endWithoutLeader();
     if (this.#watches.size === 0) return;
     const { store } = this.#parts.machine;
     this.#watches.follow(store);

@@ -122,12 +122,12 @@ test("requested progress waits for a leader, and for a watch that reads older ch
   for (const key of ["a", "b"]) await harness.put(key);
   const stream = open({ targets: [watch(1)] });
   const outputs = collect(stream);
-  harness.isCutOff = true;
+  harness.isLongCutOff = true;
   stream.requestProgress();
   stream.add(watch(2, "a", { start: 1 }));
   await harness.turn();
   expect(outputs).toEqual(["1 from 4", "2 from 1", "2: 2=a"]);
-  harness.isCutOff = false;
+  harness.isLongCutOff = false;
   await harness.turn();
   expect(outputs.slice(3)).toEqual(["progress 3"]);
 });
@@ -180,7 +180,7 @@ test("a stream that needs a leader ends without one, and other streams continue"
   const [needy, other] = [open({ needsLeader: true }), open()].map(collect);
   await harness.turn();
   expect(needy).toEqual([]);
-  harness.isCutOff = true;
+  harness.isLongCutOff = true;
   await harness.turn();
   expect([needy, other]).toEqual([["no-leader"], []]);
 });
