@@ -63,6 +63,7 @@ export class Links {
     { readonly end: LinkEnd; readonly server: Server; readonly port: number }
   >();
   readonly #cut = new Set<string>();
+  readonly #refused = new Set<string>();
   readonly #flows = new Set<Flow>();
 
   /** Adds a proxy for a replica. Returns the URL to advertise. */
@@ -81,6 +82,11 @@ export class Links {
   cut(from: string, to: string): void {
     this.#cut.add(linkName(from, to));
     this.#update();
+  }
+
+  /** Ends new connections from `from` to `to` at once, like a firewall. `to` can still connect to `from`. */
+  refuse(from: string, to: string): void {
+    this.#refused.add(linkName(from, to));
   }
 
   /** Cuts all links between the two groups, in both directions. */
@@ -107,6 +113,7 @@ export class Links {
 
   heal(): void {
     this.#cut.clear();
+    this.#refused.clear();
     this.#update();
   }
 
@@ -126,6 +133,10 @@ export class Links {
 
   #accept(inbound: Socket, target: LinkEnd): void {
     const from = this.#dialler(inbound) ?? "outside";
+    if (this.#refused.has(linkName(from, target.name))) {
+      inbound.destroy();
+      return;
+    }
     const outbound = connect({ host: "127.0.0.1", port: target.peerPort, noDelay: true });
     inbound.setNoDelay(true);
     for (const flow of [
