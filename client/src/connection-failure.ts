@@ -1,9 +1,19 @@
-/** Why certificates are not trusted, by the code of OpenSSL. */
-const untrusted: ReadonlySet<string | undefined> = new Set([
-  "DEPTH_ZERO_SELF_SIGNED_CERT",
-  "SELF_SIGNED_CERT_IN_CHAIN",
-  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
-]);
+/** The faults of a connection, by the codes of Node.js and OpenSSL. */
+const faultsByCode = {
+  ENOTFOUND: "unknown-host",
+  EAI_AGAIN: "unknown-host",
+  DEPTH_ZERO_SELF_SIGNED_CERT: "untrusted",
+  SELF_SIGNED_CERT_IN_CHAIN: "untrusted",
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "untrusted",
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: "no-issuer",
+  UNABLE_TO_GET_ISSUER_CERT: "no-root",
+  CERT_HAS_EXPIRED: "expired",
+  CERT_NOT_YET_VALID: "not-valid-yet",
+  ERR_TLS_CERT_ALTNAME_INVALID: "other-hosts",
+} as const;
+
+export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
+
 /** OpenSSL takes the first bytes of a plain answer for a record of TLS. */
 const notTls = /wrong version number|packet length too long|http request/i;
 const notHttp2 = "the server does not use HTTP/2";
@@ -16,23 +26,31 @@ interface SystemError extends Error {
   readonly cert?: { readonly subjectaltname?: string };
 }
 
+/** The fault that the code of the error, or of one of its causes, stands for. */
+export function connectionFault(error: unknown): ConnectionFault | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const code = (error as SystemError).code as keyof typeof faultsByCode;
+  return faultsByCode[code] ?? connectionFault(error.cause);
+}
+
 /** Says why a connection failed. Errors of TLS are explained, because those of OpenSSL name neither cause nor remedy. */
 export function connectionFailure(error: Error): string {
   // A host name with several addresses fails with one error per address, and an empty message of its own.
   if (error instanceof AggregateError) {
     return error.errors.map((one: unknown) => (one instanceof Error ? one.message : String(one))).join(", ");
   }
-  const { code, message, cert } = error as SystemError;
-  if (code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE")
+  const { message, cert } = error as SystemError;
+  const fault = connectionFault(error);
+  if (fault === "no-issuer")
     return "its certificate is not from a trusted authority, or comes without the intermediate certificates";
-  if (code === "UNABLE_TO_GET_ISSUER_CERT")
+  if (fault === "no-root")
     return "its certificate can't be verified: the authorities given here lack the root certificate";
   // After a semicolon, Node.js advises one of its own options.
-  if (untrusted.has(code))
+  if (fault === "untrusted")
     return `its certificate is not from a trusted authority (${message.split(";")[0]})`;
-  if (code === "CERT_HAS_EXPIRED") return "its certificate has expired";
-  if (code === "CERT_NOT_YET_VALID") return "its certificate is not valid yet, or the clock here is late";
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
+  if (fault === "expired") return "its certificate has expired";
+  if (fault === "not-valid-yet") return "its certificate is not valid yet, or the clock here is late";
+  if (fault === "other-hosts") {
     return `its certificate is for other hosts: ${cert?.subjectaltname || "none"}`;
   }
   if (message === notHttp2 || /alert no application protocol/.test(message))

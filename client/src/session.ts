@@ -107,6 +107,7 @@ export class Session implements Channel {
           new AttemptError("unavailable", `can't connect to ${url}: ${this.#failure}`, {
             applied: "no",
             endpointFailed: true,
+            cause: why,
           }),
         );
         onClose();
@@ -259,7 +260,7 @@ export class Session implements Channel {
     const { failure } = this.#connection;
     const why = failure === undefined ? this.#failure : connectionFailure(failure);
     const message = `the connection to ${this.#url} failed: ${why}`;
-    return new AttemptError("unavailable", message, { applied, endpointFailed: true });
+    return new AttemptError("unavailable", message, { applied, endpointFailed: true, cause: failure });
   }
 
   #begin(): void {

@@ -1,14 +1,13 @@
 import { expect, it } from "vitest";
-import { connectionFailure } from "../connection-failure.ts";
 import { RstoreError } from "../errors.ts";
 import { adviceFrom } from "./exit-codes.ts";
 
+function failedBy(code: string): RstoreError {
+  return new RstoreError("unavailable", "can't connect", { cause: Object.assign(new Error(), { code }) });
+}
+
 it("the advice distinguishes an unknown host name from a replica that does not run", () => {
-  const unknown = new RstoreError(
-    "unavailable",
-    "can't connect to http://garbage: getaddrinfo ENOTFOUND garbage",
-  );
-  expect(adviceFrom(unknown)).toMatch(/host name is unknown.*--endpoints http:/);
+  expect(adviceFrom(failedBy("ENOTFOUND"))).toMatch(/host name is unknown.*--endpoints http:/);
   const refused = new RstoreError("unavailable", "connect ECONNREFUSED 127.0.0.1:4001");
   expect(adviceFrom(refused)).toMatch(/is a replica running there/);
   const port =
@@ -40,8 +39,11 @@ it("a caller whose own certificate is refused is not advised to change that of t
 });
 
 it("an authority's file without the root certificate gets its own advice", () => {
-  const error = Object.assign(new Error("unable to get issuer"), { code: "UNABLE_TO_GET_ISSUER_CERT" });
-  expect(adviceFrom(new RstoreError("unavailable", connectionFailure(error)))).toMatch(/append the root/);
+  expect(adviceFrom(failedBy("UNABLE_TO_GET_ISSUER_CERT"))).toMatch(/append the root/);
+});
+
+it("a certificate that is not valid yet is first blamed on the clock", () => {
+  expect(adviceFrom(failedBy("CERT_NOT_YET_VALID"))).toMatch(/^check the clock/);
 });
 
 it("a cluster version that a setting holds back is not blamed on old replicas", () => {

@@ -1,4 +1,5 @@
 import { idText } from "../bytes.ts";
+import { type ConnectionFault, connectionFault } from "../connection-failure.ts";
 import { RstoreError } from "../errors.ts";
 
 /** The exit codes of `rstore`, documented in docs/reference/cli.md. */
@@ -66,42 +67,46 @@ export function exitCodeFrom(error: unknown): number {
 
 const majorityAdvice = "a majority of the voters must be up: see `rstore health` and `rstore status`.";
 
+const authorityAdvice =
+  "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE.";
+const renewalAdvice = "have a new certificate issued. Replicas read new files by themselves.";
+
+const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
+  "unknown-host":
+    "the host name is unknown: give client URLs, such as --endpoints http://127.0.0.1:4001,http://127.0.0.1:4002.",
+  untrusted: authorityAdvice,
+  "no-issuer": `${authorityAdvice} If that is given, append the intermediate certificates to the certificate file of the replica.`,
+  "no-root":
+    "append the root certificate to the file in --ca-file: an intermediate one alone is not trusted.",
+  expired: renewalAdvice,
+  "not-valid-yet": `check the clock of this host. If it is right, ${renewalAdvice}`,
+  "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
+};
+
+function connectionAdvice(error: RstoreError): string {
+  const fault = connectionFault(error);
+  if (fault !== undefined) return adviceByFault[fault];
+  // A server that refuses a connection sends its reason only as text.
+  const { message } = error;
+  if (message.includes("certificate of the caller")) {
+    return "give a certificate that the replica accepts by --cert-file and --key-file: see docs/guide/tls.md.";
+  }
+  if (message.includes("requires a certificate")) {
+    return "give yours with --cert-file and --key-file: `rstore certificates --admin NAME` makes one.";
+  }
+  if (/use an https? URL/.test(message)) return "change the URL in --endpoints or RSTORE_ENDPOINTS.";
+  if (/Protocol error|answered HTTP/.test(message)) {
+    return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
+  }
+  return "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`.";
+}
+
 /** Advice for the user, where the message itself contains none. */
 export function adviceFrom(error: unknown): string | undefined {
   if (!(error instanceof RstoreError)) return undefined;
   switch (error.reason) {
     case "unavailable":
-      if (/ENOTFOUND|EAI_AGAIN/.test(error.message)) {
-        return "the host name is unknown: give client URLs, such as --endpoints http://127.0.0.1:4001,http://127.0.0.1:4002.";
-      }
-      if (error.message.includes("certificate of the caller")) {
-        return "give a certificate that the replica accepts by --cert-file and --key-file: see docs/guide/tls.md.";
-      }
-      if (error.message.includes("lack the root certificate")) {
-        return "append the root certificate to the file in --ca-file: an intermediate one alone is not trusted.";
-      }
-      if (error.message.includes("without the intermediate certificates")) {
-        return "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE. If that is given, append the intermediate certificates to the certificate file of the replica.";
-      }
-      if (error.message.includes("not from a trusted authority")) {
-        return "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE.";
-      }
-      if (error.message.includes("certificate is for other hosts")) {
-        return "name the replica in --endpoints as its certificate does, or have one issued for this name.";
-      }
-      if (/certificate has expired|not valid yet/.test(error.message)) {
-        return "have a new certificate issued. Replicas read new files by themselves.";
-      }
-      if (error.message.includes("requires a certificate")) {
-        return "give yours with --cert-file and --key-file: `rstore certificates --admin NAME` makes one.";
-      }
-      if (/use an https? URL/.test(error.message)) {
-        return "change the URL in --endpoints or RSTORE_ENDPOINTS.";
-      }
-      if (/Protocol error|answered HTTP/.test(error.message)) {
-        return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
-      }
-      return "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`.";
+      return connectionAdvice(error);
     case "deadline-exceeded":
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";

@@ -54,4 +54,7 @@ test("lost connections between replicas are not printed while all replicas stop"
   log(1, "    field: 1");
   log(0, "ERROR: second");
   expect(printed()).toBe("r1     | ERROR: first\nr1     |     field: 1\nr0     | ERROR: second\n");
+  log(0, "[08:42:01.946] WARN: in other words", '    msgId: "peer.lost"', "    peer: 1");
+  log(0, "[08:42:01.947] WARN: low", '    msgId: "disk.low"');
+  expect(printed()).toBe('r0     | [08:42:01.947] WARN: low\nr0     |     msgId: "disk.low"\n');
 });

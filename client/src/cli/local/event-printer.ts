@@ -38,8 +38,8 @@ const adviceByReason: Readonly<Record<string, (wipe: string) => string>> = {
   TwoClusters: () => "Move the directories of the other cluster away",
 };
 
-/** The first line of the log record `peer.lost`. */
-const peerLost = / WARN: the connection to member \w+ is lost/;
+/** The line that follows the message of a log record `peer.lost`. */
+const peerLost = '    msgId: "peer.lost"';
 
 /** Prints what happens to the cluster, each event once. */
 export class EventPrinter implements LocalStoreEvents {
@@ -56,6 +56,8 @@ export class EventPrinter implements LocalStoreEvents {
   #isEnding = false;
   /** Slots whose current log record is not printed. */
   readonly #muted = new Set<number>();
+  /** By slot, the message of a warning whose next line decides whether it is printed. */
+  readonly #held = new Map<number, string>();
 
   constructor(output: LocalOutput, ports: Ports, folder: string) {
     this.#output = output;
@@ -74,10 +76,16 @@ export class EventPrinter implements LocalStoreEvents {
   }
 
   readonly onReplicaLine = (address: SlotAddress, line: string): void => {
+    const { slot } = address;
+    const held = this.#held.get(slot);
+    this.#held.delete(slot);
+    if (held !== undefined && line === peerLost) this.#muted.add(slot);
+    else if (held !== undefined) this.#output.printReplicaLine(address, held);
     // The fields of a record follow on indented lines.
-    if (!line.startsWith(" ")) this.#muted.delete(address.slot);
-    if (this.#isEnding && peerLost.test(line)) this.#muted.add(address.slot);
-    if (!this.#muted.has(address.slot)) this.#output.printReplicaLine(address, line);
+    if (!line.startsWith(" ")) this.#muted.delete(slot);
+    if (this.#muted.has(slot)) return;
+    if (this.#isEnding && /^\S+ WARN: /.test(line)) this.#held.set(slot, line);
+    else this.#output.printReplicaLine(address, line);
   };
 
   readonly onReplicaNote = ({ name }: SlotAddress, text: string): void => {
