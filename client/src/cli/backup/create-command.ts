@@ -46,7 +46,8 @@ export interface CreateFlags {
 
 export async function runCreate(context: CommandContext, place: string, flags: CreateFlags): Promise<void> {
   const { io } = context;
-  const target = await openTarget(io, place);
+  const ending = new AbortController();
+  const target = await openTarget(io, place, ending.signal);
   if (target instanceof FileTarget && (flags.follow === true || flags.incremental === true)) {
     throw new CliError(
       exitCodes.usage,
@@ -58,7 +59,6 @@ export async function runCreate(context: CommandContext, place: string, flags: C
   if (flags.encryptionKeyFile === undefined && !mayBePlain && !(target instanceof FileTarget)) {
     await refuseUnencrypted(target, await listed(target));
   }
-  const ending = new AbortController();
   const releaseSignals = takeSignals(() => ending.abort(), ["SIGINT", "SIGTERM", "SIGHUP"]);
   const progress = new ByteProgress(io, "backing up");
   const options: Omit<CreateOptions, "after"> = {

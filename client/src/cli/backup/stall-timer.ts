@@ -12,10 +12,10 @@ export class StallTimer {
   }
 
   /** Runs one task at a time. */
-  async during(task: () => Promise<void>): Promise<void> {
+  async during<T>(task: () => Promise<T>): Promise<T> {
     this.#timer = setTimeout(() => this.#changed(true), this.#limitMs);
     try {
-      await task();
+      return await task();
     } finally {
       clearTimeout(this.#timer);
       this.#timer = undefined;

@@ -8,12 +8,17 @@ import { FileTarget } from "./file-target.ts";
 import { FolderTarget } from "./folder-target.ts";
 import type { BackupTarget } from "./target.types.ts";
 
-/** Opens `s3://bucket/prefix`, a file, or a folder. A new file is one whose name ends with `.backup`. */
-export async function openTarget(io: CliIo, place: string): Promise<BackupTarget> {
+/**
+ * Opens `s3://bucket/prefix`, a file, or a folder. A new file is one whose name ends with `.backup`. `signal` interrupts
+ * requests to S3.
+ */
+export async function openTarget(io: CliIo, place: string, signal?: AbortSignal): Promise<BackupTarget> {
   checkName("the place of the backups", place);
   if (place.startsWith("s3://")) {
     const { openS3Target } = await import("./s3-target.ts");
-    return openS3Target(place, io.env);
+    // A terminal may show the progress in its last line.
+    const clear = io.stderr.isTTY === true ? "\r\x1b[K" : "";
+    return openS3Target(place, io.env, { say: (line) => io.stderr.write(`${clear}${line}\n`), signal });
   }
   // `s3:/bucket` and `s3:bucket` would otherwise be folders on this machine. One letter is a drive of Windows.
   // `-` means standard output to other programs.

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
+import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
 
 /** Attempts for each request, with growing pauses between them. */
 const ATTEMPTS_MAX = 8;
@@ -14,7 +15,7 @@ const SILENCE_MAX_MS = 120_000;
 
 const CONNECT_MAX_MS = 10_000;
 
-export interface S3ClientOptions {
+export interface S3ClientOptions extends AttemptOptions {
   readonly silenceMaxMs?: number;
   /** Files with the names of variables take precedence: they change with their Secret, the variables of a pod don't. */
   readonly secretFolder?: string;
@@ -24,6 +25,7 @@ export interface S3ClientOptions {
 export function openS3Client(env: CliIo["env"], options: S3ClientOptions): S3Client {
   const client = new S3Client(configFrom(env, options));
   sendMd5(client);
+  superviseAttempts(client, options);
   return client;
 }
 

@@ -1,4 +1,5 @@
-import { connectionFailure } from "../../../connection-failure.ts";
+import { connectionFailure, connectionFault } from "../../../connection-failure.ts";
+import { silentServer } from "./s3-attempts.ts";
 
 /** Some errors of the SDK have only a name. */
 export function s3Problem(error: unknown): string {
@@ -7,15 +8,18 @@ export function s3Problem(error: unknown): string {
   if (name === "CredentialsProviderError") {
     return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
   }
-  if (name === "TimeoutError" && message.startsWith("@smithy/")) {
-    return "the server does not answer: check its address, and the firewalls on the way";
+  if (name === "TimeoutError" && message.startsWith("@smithy/")) return silentServer;
+  const fault = connectionFault(error);
+  if (fault === "untrusted" || fault === "no-issuer")
+    return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";
+  const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
+  // The SDK adds this field to an answer that it can't parse, such as the error page of a proxy.
+  if ("$responseBodyText" in (error as Error)) {
+    return `the answer (${status}) is not one of S3: check the server's address, and the proxies on the way`;
   }
   const reason = connectionFailure(error as Error);
-  if (reason.includes("trusted authority"))
-    return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";
   if (reason === "" || reason === "UnknownError") {
     // Answers to HEAD requests have no text.
-    const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
     if (status === 403) return "access denied (403): check the keys, and what they may do with the bucket";
     if (status !== undefined && status >= 500) return `the server failed or is overloaded (${status})`;
     return status === undefined ? name : `${name} (${status})`;

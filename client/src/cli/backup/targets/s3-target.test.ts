@@ -1,7 +1,13 @@
 import { createHash } from "node:crypto";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import {
+  ClientRequest,
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { s3Problem } from "./s3-problem.ts";
 import { openS3Target } from "./s3-target.ts";
 import type { BackupTarget } from "./target.types.ts";
@@ -21,6 +27,8 @@ class ObjectServer {
   hasTags = true;
   /** Whether a list tells how to go on. Old servers know only the first version of that call. */
   hasTokens = true;
+  /** Whether a proxy in front of the server refuses all requests with a page of HTML. */
+  isBlocked = false;
   region = "us-east-1";
   readonly #server: Server = createServer((request, response) => {
     this.#answer(request, response).catch((error) => response.destroy(error));
@@ -46,6 +54,10 @@ class ObjectServer {
       response.writeHead(status, { "content-type": "application/xml" }).end(`<?xml version="1.0"?>${text}`);
     if (this.silences > 0) {
       this.silences--;
+      return;
+    }
+    if (this.isBlocked) {
+      response.writeHead(413).end("<html><body><h1>Too Large</h1><hr></body></html>");
       return;
     }
     if (this.failures > 0) {
@@ -180,6 +192,44 @@ describe("backups in S3", () => {
     server.silences = 1;
     await write(Buffer.from("small"));
     expect(await target.list()).toHaveLength(1);
+  });
+
+  it("are downloaded however often the connection breaks, as long as bytes arrive", async () => {
+    const bytes = Buffer.alloc(100_000, "0123456789");
+    await write(bytes);
+    server.cutsAt = 10_000;
+    expect((await read()).equals(bytes)).toBe(true);
+  });
+
+  it("warn of a server that has never answered, and fail at the second attempt", async () => {
+    server.silences = Number.POSITIVE_INFINITY;
+    const say = vi.fn();
+    target = openS3Target("s3://bucket", env, { silenceMaxMs: 300, warnAfterMs: 1, say });
+    await expect(target.list()).rejects.toThrow("can't list s3://bucket: the server does not answer");
+    const warning = ["S3 at 127.0.0.1 has not answered for 0.001 s: still trying"];
+    expect(say.mock.calls).toEqual([warning, warning]);
+  });
+
+  it("can be interrupted while the server does not answer", async () => {
+    server.silences = Number.POSITIVE_INFINITY;
+    const ending = new AbortController();
+    target = openS3Target("s3://bucket", env, { signal: ending.signal, graceMs: 1 });
+    const written = write(Buffer.from("small"));
+    await expect.poll(() => server.requests, { timeout: 10_000 }).toHaveLength(1);
+    ending.abort();
+    await expect(written).rejects.toThrow("the backup was interrupted");
+  });
+
+  it("are written to the socket in small pieces, because TLS shows no progress within a write", async () => {
+    const writes = vi.spyOn(ClientRequest.prototype, "write");
+    onTestFinished(() => writes.mockRestore());
+    await write(Buffer.alloc(150_000));
+    expect(writes.mock.calls.map(([chunk]) => chunk.length)).toEqual([65_536, 65_536, 18_928]);
+  });
+
+  it("name the status of an error page that is not XML", async () => {
+    server.isBlocked = true;
+    await expect(write(Buffer.from("small"))).rejects.toThrow("the answer (413) is not one of S3");
   });
 
   it("reach a bucket in another region than the configured one", async () => {

@@ -9,13 +9,14 @@ import {
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { BackupError } from "../backup-error.ts";
+import { sizeText } from "../byte-progress.ts";
 import { type BackupEntry, entryFromName, isRenamed, nameOf } from "./backup-name.ts";
 import { openS3Client, type S3ClientOptions } from "./s3-client.ts";
 import { s3Problem } from "./s3-problem.ts";
 import { S3Upload } from "./s3-upload.ts";
 import type { BackupSink, BackupTarget } from "./target.types.ts";
 
-/** How often a download continues after its connection broke. */
+/** How often a download continues in a row without receiving a byte. */
 const RESUMES_MAX = 5;
 
 /** Where the pod that keeps a store's backups has the Secret with their keys. */
@@ -30,11 +31,8 @@ export function openS3Target(place: string, env: CliIo["env"], options?: S3Clien
   const folder = prefix.replace(/^\/+|\/+$/g, "");
   // Other places may have other keys than the one that the pod was made for.
   const isOwn = place === env.RSTORE_BACKUP_PLACE;
-  return new S3Target(openS3Client(env, { ...(isOwn && { secretFolder: SECRET_FOLDER }), ...options }), {
-    place,
-    bucket,
-    folder: folder === "" ? "" : `${folder}/`,
-  });
+  const client = openS3Client(env, { ...(isOwn && { secretFolder: SECRET_FOLDER }), ...options });
+  return new S3Target(client, { place, bucket, folder: folder === "" ? "" : `${folder}/` }, options?.say);
 }
 
 interface S3Place {
@@ -48,10 +46,12 @@ interface S3Place {
 class S3Target implements BackupTarget {
   readonly #client: S3Client;
   readonly #place: S3Place;
+  readonly #say: S3ClientOptions["say"];
 
-  constructor(client: S3Client, place: S3Place) {
+  constructor(client: S3Client, place: S3Place, say: S3ClientOptions["say"]) {
     this.#client = client;
     this.#place = place;
+    this.#say = say;
   }
 
   get name(): string {
@@ -120,11 +120,13 @@ class S3Target implements BackupTarget {
       try {
         for await (const chunk of answer.Body as Readable) {
           received += (chunk as Uint8Array).length;
+          resumes = 0;
           yield chunk as Uint8Array;
         }
         return;
       } catch (cause) {
         if (resumes >= RESUMES_MAX) throw this.#error(`read ${name} from`, cause);
+        this.#say?.(`the download of ${name} broke off after ${sizeText(received)}: continuing`);
       }
     }
   }
