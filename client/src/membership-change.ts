@@ -7,7 +7,14 @@ import {
   type TargetMember,
   withMembershipClient,
 } from "./membership-client.ts";
-import { caughtUp, isInForce, type Newcomer, withChange, withLearners } from "./membership-target.ts";
+import {
+  caughtUp,
+  isInForce,
+  leadsTo,
+  type Newcomer,
+  withChange,
+  withLearners,
+} from "./membership-target.ts";
 import type { MemberList, TlsOptions } from "./types.ts";
 
 export interface ChangeOptions {
@@ -52,7 +59,7 @@ export async function changeConfiguration(
   options: ChangeOptions,
 ): Promise<MemberList> {
   const deadlineMs = performance.now() + options.timeoutMs;
-  const first = await settledList(client, deadlineMs, options.signal);
+  const first = await settledList(client, planTarget, deadlineMs, options.signal);
   const target = planTarget(first);
   let list = first;
   let mayTakeEffect = false;
@@ -89,7 +96,7 @@ export async function changeConfiguration(
 }
 
 /** The failure of a later call says nothing about an earlier attempt, which may be in the log of the leader. */
-function unfinishedError(cause: unknown): RstoreError {
+function unfinishedError(cause?: unknown): RstoreError {
   const message =
     "the change is not confirmed, and may still take effect: a member that it needs may be down or behind; check `rstore status` and `rstore member list`";
   return new RstoreError("outcome-unknown", message, { outcome: "unknown", cause });
@@ -98,6 +105,7 @@ function unfinishedError(cause: unknown): RstoreError {
 /** Waits until no change is in progress, so that a target is never based on an incomplete change. */
 async function settledList(
   client: Client,
+  planTarget: (list: MemberList) => readonly TargetMember[],
   deadlineMs: number,
   signal: AbortSignal | undefined,
 ): Promise<MemberList> {
@@ -105,6 +113,8 @@ async function settledList(
     const list = await client.listMembers();
     if (!list.joint && list.committed) return list;
     if (performance.now() >= deadlineMs) {
+      // An earlier run of the same command has begun this change.
+      if (leadsTo(list, planTarget(list))) throw unfinishedError();
       throw new RstoreError(
         "change-in-progress",
         "another membership change does not finish: check `member list`",

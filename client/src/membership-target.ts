@@ -44,9 +44,13 @@ export function withChange(
 
 /** Whether the target is in force and committed, and no change is in progress. */
 export function isInForce(list: MemberList, target: readonly TargetMember[]): boolean {
-  if (list.joint || !list.committed || list.members.length !== target.length) return false;
-  const kinds = new Map(list.members.map(({ id, kind }) => [id, kind]));
-  return target.every(({ id, kind }) => kinds.get(id) === kind);
+  return !list.joint && list.committed && leadsTo(list, target);
+}
+
+/** Whether the target is in force, or will be when the change in progress ends. */
+export function leadsTo(list: MemberList, target: readonly TargetMember[]): boolean {
+  const kinds = new Map(targetFromList(list).map(({ id, kind }) => [id, kind]));
+  return kinds.size === target.length && target.every(({ id, kind }) => kinds.get(id) === kind);
 }
 
 /** Whether the leader replicates to these members, they don't lag, and they have all entries up to `index`. */

@@ -256,6 +256,13 @@ test.each(["its repetition is refused", "the members can't be listed"])(
   },
 );
 
+test("a second run of a change that is still in progress has an unknown outcome, unlike another change", async () => {
+  members[2] = { ...members[2]!, kind: MemberKind.OUTGOING };
+  leader.hooks.cluster!.listMembers = () => ({ header: leader.header(), members, joint: true });
+  expect((await rstore("member", "remove", "c", "--wait", "1ms")).code).toBe(5);
+  expect((await rstore("member", "remove", "b", "--wait", "1ms")).code).toBe(4);
+});
+
 test("a change that the leader refuses as unsafe ends with its reason", async () => {
   leader.hooks.membership!.changeMembership = () => {
     throw wireError(Reason.QUORUM_AT_RISK, Outcome.NOT_APPLIED);
