@@ -121,14 +121,18 @@ export class Endpoints {
   }
 
   /**
-   * Returns a connection that can take a call: that of `first`, or of another endpoint that connects faster. With
-   * `only`, just the first endpoint is used.
+   * Returns a connection that can take a call: that of `first`, or of another endpoint that connects faster and
+   * that `isAllowed` accepts.
    */
-  open(first: Endpoint, timeoutMs: number, only = false): Opened<Endpoint> | Promise<Opened<Endpoint>> {
+  open(
+    first: Endpoint,
+    timeoutMs: number,
+    isAllowed: (other: Endpoint) => boolean = () => true,
+  ): Opened<Endpoint> | Promise<Opened<Endpoint>> {
     const channel = first.connection.ready;
     if (channel !== undefined) return { endpoint: first, channel };
     return raceConnections(
-      only ? [first] : [first, ...this.#others(first, performance.now())],
+      [first, ...this.#others(first, performance.now()).filter(isAllowed)],
       timeoutMs,
       (endpoint) => this.failed(endpoint, performance.now()),
       (endpoint) => this.succeeded(endpoint),

@@ -1,10 +1,11 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
-import { followSuccessor } from "./follow-successor.ts";
+import { askForLeader, followSuccessor } from "./follow-successor.ts";
 import { ends, failure, replica } from "./testing/client-harness.ts";
 import { ForgetfulProxy } from "./testing/forgetful-proxy.ts";
+import type { Channel, ReplicaConnection } from "./transport.ts";
 import { callUnary } from "./unary.ts";
 
 /** An isolated leader with a write in progress. Another member answers who the leader is. */
@@ -64,4 +65,29 @@ test("a slow leader that is still leader keeps its calls", async () => {
   elected.resolve();
   await followed;
   expect(await Promise.race([ended, "in progress"])).toBe("in progress");
+});
+
+test("the question for the leader does not go to the silent member while another member connects slowly", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const [silent, other] = ["http://silent:4001", "http://other:4001"];
+  const asked: string[] = [];
+  const connected = Promise.withResolvers<void>();
+  const endpoints = new Endpoints([silent, other], (url) => {
+    const open = async (): Promise<Channel> => {
+      if (url === other) await connected.promise;
+      return {
+        call: async () => {
+          asked.push(url);
+          return new Uint8Array(0);
+        },
+      };
+    };
+    return { open } as ReplicaConnection;
+  });
+  const answered = askForLeader(endpoints, endpoints.at(silent));
+  await vi.advanceTimersByTimeAsync(1_000);
+  connected.resolve();
+  await answered;
+  expect(asked).toEqual([other]);
 });

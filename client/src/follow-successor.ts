@@ -29,6 +29,7 @@ export async function askForLeader(endpoints: Endpoints, silent: Endpoint): Prom
       write: false,
       timeoutMs: askMs,
       pick: () => endpoints.otherThan(silent) ?? silent,
+      except: silent,
       header: ({ header }) => header,
     },
   );

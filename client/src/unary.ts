@@ -26,6 +26,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly pick: (nowMs: number) => Endpoint;
   /** Only the chosen endpoint can answer. */
   readonly only?: boolean;
+  /** This endpoint does not get the call when the chosen one connects slowly. */
+  readonly except?: Endpoint;
   /** Waits for the answer to an attempt, and may fail before its timeout. */
   readonly wait?: (endpoint: Endpoint, answer: Promise<Uint8Array>) => Promise<Uint8Array>;
   /** What to do if the outcome of a write is unknown. */
@@ -83,6 +85,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const body = encode(method.input, create(method.input, request));
   const beganMs = performance.now();
   const deadlineMs = beganMs + options.timeoutMs;
+  const isAllowed = (other: Endpoint): boolean => options.only !== true && other !== options.except;
   let doubtful = false;
   /** Why a member was not ready for a read. It says more than a timeout of the next attempt there. */
   let refusal: { readonly endpoint: Endpoint | undefined; readonly error: AttemptError } | undefined;
@@ -93,7 +96,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
     let endpoint: Endpoint | undefined;
     let sent: RequestSpan | undefined;
     const exchange = async (): Promise<Uint8Array> => {
-      const opened = await endpoints.open(options.pick(nowMs), remainingMs, options.only);
+      const opened = await endpoints.open(options.pick(nowMs), remainingMs, isAllowed);
       throwIfCanceled(options, false);
       endpoint = opened.endpoint;
       const { tracing, span, requestId } = options;
