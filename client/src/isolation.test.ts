@@ -62,6 +62,7 @@ describe("an invalid call among simultaneous ones", () => {
     ["a queue without a name", "name", async (client) => new Queue(client, any(undefined))],
     ["a worker without a task", "task", (client) => new Queue(client, "a").take(any(undefined))],
     ["a TTL in seconds", "the options of lease", (client) => client.lease(any(5))],
+    ["a list for a watch's keys", "the keys of a watch", async (client) => client.watch(any(["a", "b"]))],
     ["a key for a watch's keys", "the keys of a watch", async (client) => client.watch(any("a"))],
     ["a misspelled start", "revision", async (client) => client.watch({ key: "a" }, any({ revision: 5n }))],
     ["null for a client's options", "the options of Client", async () => new Client(any(null))],

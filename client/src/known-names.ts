@@ -139,7 +139,8 @@ export function checkRangeNames(options: RangePagesOptions): void {
 const ofReads = ["consistency", "minRevision"];
 
 function check(given: object, known: Readonly<Record<string, true>>, what: string): void {
-  if (typeof given !== "object" || given === null) {
+  const isList = Array.isArray(given) && given.length > 0;
+  if (typeof given !== "object" || given === null || isList) {
     throw invalidField(what, `must be an object with ${namesOf(known)}, not ${nameOf(given)}`);
   }
   for (const name in given) {
