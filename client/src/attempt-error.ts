@@ -43,7 +43,7 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 
-/** The time of a call ended while it waited for a login. Nothing else was sent. */
+/** The error for a login that timed out. The call that waited for the login was not sent. */
 export function lateLogin(message: string): AttemptError {
   return new AttemptError("deadline-exceeded", message, { applied: "no", facts: { subject: loginSubject } });
 }

@@ -39,6 +39,11 @@ export interface BackgroundOptions {
   readonly isBackground?: boolean;
 }
 
+interface SizeOptions {
+  /** The response may be large enough to be slow on a slow link. */
+  readonly mayBeLarge?: boolean;
+}
+
 /** Sends the calls of a client to the cluster. */
 export class Calls {
   readonly endpoints: Endpoints;
@@ -104,10 +109,10 @@ export class Calls {
   async unary<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions & BackgroundOptions,
+    options: Omit<UnaryOptions<O>, "timeoutMs"> & CallOptions & BackgroundOptions & SizeOptions,
   ): Promise<MessageShape<O>> {
     const timeoutMs = options.timeoutMs ?? this.limits.timeoutMs;
-    const traits = { isRepeatable: isRepeatable(options), isSmall: method.name !== "Range" };
+    const traits = { isRepeatable: isRepeatable(options), isSmall: options.mayBeLarge !== true };
     const wait = (endpoint: Endpoint, answer: Promise<Uint8Array>): Promise<Uint8Array> =>
       options.only === true ? answer : this.#slowRequests.wait(endpoint, answer, traits);
     const unary = { ...options, timeoutMs, wait, tracing: this.#tracingOf(options) };

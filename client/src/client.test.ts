@@ -269,7 +269,7 @@ describe("retries", () => {
     let hangs = false;
     const fake = await replica({ batch: () => (hangs ? new Promise<undefined>(() => {}) : undefined) });
     const client = clientOf([fake], { timeoutMs: 60_000 });
-    // The connection and the session are open before the short timeout begins.
+    // This write opens the connection and the session, which could take longer than the short timeout below.
     await client.put("warm", "1");
     hangs = true;
     const [short, long] = [failure(client.put("a", "1", { timeoutMs: 150 })), client.put("b", "1")];

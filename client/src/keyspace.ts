@@ -140,6 +140,7 @@ export class Keyspace {
     const response = await this.#calls.unary(KvService.method.range, rangeRequest(this.#scope, options), {
       ...options,
       write: false,
+      mayBeLarge: true,
       pick: this.#calls.pickRead(options),
       header: ({ header }) => header,
     });

@@ -1,6 +1,10 @@
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { afterEach, expect, test, vi } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
+import { Calls } from "./calls.ts";
+import { connectWith } from "./connection.ts";
+import { resume } from "./resume.ts";
 import { clientOf, replica } from "./testing/client-harness.ts";
 import { type FakeHooks, wireError } from "./testing/fake-replica.ts";
 
@@ -88,4 +92,20 @@ test("a scan goes on at another member if its only endpoint sends nothing", asyn
   await asked.promise;
   await vi.advanceTimersByTimeAsync(6_000);
   expect(await first).toMatchObject({ done: false });
+});
+
+test("a failed stream ends its request before it waits for the list of members", async () => {
+  const steps: string[] = [];
+  const calls = new Calls({ endpoints: ["http://a:4001"] }, connectWith(), async () =>
+    steps.push("discover"),
+  );
+  const stream = resume(calls, undefined, async function* ({ signal }) {
+    if (steps.length === 0) {
+      signal.addEventListener("abort", () => steps.push("abort"));
+      throw new AttemptError("deadline-exceeded", "the member sends nothing", { applied: "no" });
+    }
+    yield;
+  });
+  await stream.next();
+  expect(steps).toEqual(["abort", "discover"]);
 });

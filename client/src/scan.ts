@@ -96,6 +96,7 @@ async function* pages(
   for (;;) {
     const page = await calls.unary(KvService.method.range, range, {
       write: false,
+      mayBeLarge: true,
       signal,
       pick: (nowMs) => calls.endpoints.any(nowMs),
       header: ({ header }) => header,

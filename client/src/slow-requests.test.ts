@@ -1,7 +1,10 @@
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "./client.ts";
+import { connectWith } from "./connection.ts";
+import { Endpoints } from "./endpoints.ts";
+import { SlowRequests } from "./slow-requests.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { type FakeHooks, type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
 
@@ -47,7 +50,7 @@ describe("a former leader that answers pings, but no calls,", () => {
   });
 });
 
-test("a write leaves a leader that hands over after the client has asked for the leader", async () => {
+test("a slow write moves to the new leader, even if the first question for the leader named the old one", async () => {
   const old = await replica();
   old.store.hasSessions = true;
   const listMembers = () => {
@@ -63,6 +66,23 @@ test("a write leaves a leader that hands over after the client has asked for the
   old.hooks.batch = never;
   await client.put("b", "1");
   expect(client.leaderUrl).toBe(successor.url);
+});
+
+test("many slow requests ask for the leader only four times a second", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const url = "http://a:4001";
+  const endpoints = new Endpoints([url], connectWith());
+  // With a single endpoint, each question begins with a discovery.
+  const discover = vi.fn(async () => {});
+  const requests = new SlowRequests(endpoints, discover);
+  for (let request = 0; request < 50; request++) {
+    void requests.wait(endpoints.at(url), never(), { isRepeatable: true, isSmall: true });
+    await vi.advanceTimersByTimeAsync(10);
+  }
+  discover.mockClear();
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(discover).toHaveBeenCalledTimes(4);
 });
 
 describe("a follower that got a request before the leader was connected", () => {
