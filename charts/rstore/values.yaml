@@ -85,6 +85,7 @@ monitoring:
   podMonitors:
     enabled: true
     interval: 15s
+    # If it is longer than the interval, the interval is used.
     scrapeTimeout: 10s
     # Secret of the type kubernetes.io/basic-auth in the release's namespace, for stores with access.metrics: Users. Prometheus
     # sends this user and password to the metrics ports of all stores, in plain text where they have no TLS: give the user no roles.

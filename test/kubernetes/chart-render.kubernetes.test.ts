@@ -49,6 +49,20 @@ describe("the rendered chart", () => {
     }
   });
 
+  it.each([
+    [{}, "10s"],
+    [{ interval: "5s" }, "5s"],
+    [{ interval: "1m", scrapeTimeout: "50s" }, "50s"],
+    [{ interval: "1m", scrapeTimeout: "1m500ms" }, "1m"],
+  ])("gives no PodMonitor a timeout above its interval: %j", async (podMonitors, scrapeTimeout) => {
+    const objects = await render("one", { monitoring: { enabled: true, podMonitors } });
+    for (const name of ["rstore-replicas", "rstore-operator"]) {
+      expect(named(objects, "PodMonitor", name).spec).toMatchObject({
+        podMetricsEndpoints: [{ scrapeTimeout }],
+      });
+    }
+  });
+
   it("tests the release with a pod that is scheduled like the operator", async () => {
     const values = {
       imagePullSecrets: [{ name: "registry" }],

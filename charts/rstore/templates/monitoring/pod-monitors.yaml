@@ -1,6 +1,10 @@
 {{- with .Values.monitoring }}
 {{- if and .enabled .podMonitors.enabled ($.Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PodMonitor") }}
 {{- $name := include "rstore.fullname" $ }}
+{{- /* The Prometheus operator ignores a PodMonitor whose timeout is longer than its interval. */}}
+{{- $now := now }}
+{{- $isLonger := (dateModify .podMonitors.scrapeTimeout $now).After (dateModify .podMonitors.interval $now) }}
+{{- $timeout := ternary .podMonitors.interval .podMonitors.scrapeTimeout $isLonger }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -26,7 +30,7 @@ spec:
     - port: metrics
       path: /metrics
       interval: {{ .podMonitors.interval }}
-      scrapeTimeout: {{ .podMonitors.scrapeTimeout }}
+      scrapeTimeout: {{ $timeout }}
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: store
@@ -63,7 +67,7 @@ spec:
     - port: metrics
       path: /metrics
       interval: {{ .podMonitors.interval }}
-      scrapeTimeout: {{ .podMonitors.scrapeTimeout }}
+      scrapeTimeout: {{ $timeout }}
       # What it says about a store has the namespace of that store.
       honorLabels: true
 {{- end }}
