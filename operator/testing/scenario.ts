@@ -43,6 +43,8 @@ export interface SlotScenario {
   readonly kept?: boolean;
   /** `none`, `deleting`, `lost`, `unbound`, or a uid. A `local` one can't be attached elsewhere. */
   readonly claim?: string;
+  /** Seconds since a `deleting` claim was deleted; absent: long ago. */
+  readonly deleted?: number;
   readonly local?: boolean;
   /** There is no storage class of this name. */
   readonly missingClass?: string;
@@ -167,7 +169,7 @@ interface Defaults {
 
 function slotFrom(slot: SlotScenario, index: number, defaults: Defaults): Slot {
   const report = reportFrom(slot.says ?? "silent 1", defaults.nowSeconds);
-  const claim = claimFrom(slot, index);
+  const claim = claimFrom(slot, index, defaults.nowSeconds);
   const { made } = slot;
   const madeAt = made === undefined ? {} : { madeAt: (defaults.nowSeconds - made) * 1_000 };
   const seen = replicaFrom(slot, index, report, defaults.current);
@@ -185,14 +187,16 @@ function slotFrom(slot: SlotScenario, index: number, defaults: Defaults): Slot {
 }
 
 function claimFrom(
-  { claim = "", local = false, missingClass, missingLabels }: SlotScenario,
+  { claim = "", deleted, local = false, missingClass, missingLabels }: SlotScenario,
   index: number,
+  nowSeconds: number,
 ): Claim | undefined {
   if (claim === "none") return undefined;
   const isState = ["", "deleting", "lost", "unbound"].includes(claim);
   return {
     uid: isState ? `claim-${index}` : claim,
     deleting: claim === "deleting",
+    ...(deleted === undefined ? {} : { deletedAt: (nowSeconds - deleted) * 1_000 }),
     lost: claim === "lost",
     attachableElsewhere: !local,
     ...(claim === "unbound" ? { isUnbound: true } : {}),

@@ -92,6 +92,8 @@ export interface Slot {
 export interface Claim {
   readonly uid: string;
   readonly deleting: boolean;
+  /** When the deletion was requested, in milliseconds since the epoch; absent: long ago, or never. */
+  readonly deletedAt?: number;
   /** The data behind the claim can't come back. */
   readonly lost: boolean;
   /** The volume can be attached to another node. */

@@ -1,3 +1,4 @@
+import { replicasMax } from "../api/v1alpha1/spec-schema.ts";
 import { millisecondsFromTimestamp } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId } from "../api/v1alpha1/types.ts";
 import { howToEnd } from "./budget.ts";
@@ -29,6 +30,9 @@ import {
   silentSince,
   type View,
 } from "./view.ts";
+
+/** One command deletes several claims one after another, so the first deletion that is observed may not be the last. */
+const DELETIONS_SETTLE_SECONDS = 10;
 
 /** Replaces members whose disk is blank, lost, damaged or an old copy, and members of lost nodes. */
 export function planReplace(goal: Goal): Outcome {
@@ -109,7 +113,7 @@ function deleteUnusableClaim(view: View, slot: Slot, message: string): Outcome {
 
 /**
  * The volume was deleted under a running process, which loses its data when it ends. The plan ends it while the
- * others are a majority.
+ * others are a majority, and one of them has a volume that outlives its process.
  */
 function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outcome {
   const { replica } = slot;
@@ -122,7 +126,13 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
       findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${explainNoSpare(view)}`)],
     };
   }
+  // Without a claim there is no volume that waiting could save.
+  if (slot.claim !== undefined && !hasLastingCopy(view)) return { findings: [noLastingCopy(view)] };
   if (view.input.spec.replacementMode === "Manual") return { findings: [manual(warning)] };
+  const wakeAt = (slot.claim?.deletedAt ?? Number.NEGATIVE_INFINITY) + DELETIONS_SETTLE_SECONDS * 1_000;
+  if (view.input.now < wakeAt) {
+    return { findings: [trouble("Replacing", `${problem}: its member is replaced shortly`)], wakeAt };
+  }
   const reason = `${problem}: restart on a new volume`;
   if (view.configuration?.leader === voter.id && !isHandoverGivenUp(view)) {
     return proposeOrExplain(moveLeadership(view, voters, `another member has to lead: ${reason}`), reason);
@@ -142,6 +152,30 @@ function canSpare(view: View, id: MemberId): boolean {
   const voters = view.voters.map((voter) => voter.id);
   const isReady = (one: MemberId): boolean => view.slot(view.slotOf(one) ?? -1)?.replica?.ready === true;
   return canLose(voters, isReady(id) ? new Set([...view.live].filter(isReady)) : view.live, id);
+}
+
+/**
+ * Whether a live voter has a volume that outlives its process. Otherwise a majority is not enough: somebody may be
+ * deleting the other pods right now, and the plan would end the last copy of the data.
+ */
+function hasLastingCopy(view: View): boolean {
+  return view.voters.some(({ id }) => {
+    const slot = view.slot(view.slotOf(id) ?? -1);
+    return view.live.has(id) && slot !== undefined && !isDiskGoing(slot);
+  });
+}
+
+function noLastingCopy(view: View): Finding {
+  const problem =
+    "the volumes of all live voters were deleted while in use, and the data is lost when their pods end";
+  const size = view.voters.length;
+  const isGrowing = view.input.spec.replicas > size || view.learners.length > 0;
+  const advice =
+    size < replicasMax
+      ? `raise spec.replicas to ${size + 1}`
+      : `set spec.replicas to ${size - 1}, and to ${size} again when the member has left`;
+  const next = isGrowing ? "a new member gets the data first" : advice;
+  return trouble("QuorumAtRisk", `${problem}. Don't delete these pods: ${next}`);
 }
 
 /** With `spec.replicas` below three, nothing adds the voter that is missing for a majority. */

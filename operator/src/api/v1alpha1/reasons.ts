@@ -36,7 +36,8 @@ const progressing = {
     action: "Set `spec.paused` to false, or do what `Degraded` says.",
   },
   WaitingForBlankDisks: {
-    meaning: "Before the operator bootstraps a cluster, every replica has to report an empty disk.",
+    meaning:
+      "Before the operator bootstraps a cluster, every replica has to report an empty disk. If a disk has a cluster, the operator takes that cluster over.",
     action:
       "If it lasts: the message names the slots that have not answered, and why their pods don't run. After `spec.replicas` was lowered, slots above it are asked as long as they have a volume, because it may hold a cluster. If they can't answer and their volumes are certainly empty: delete the resource and these claims, and apply the resource again.",
   },
@@ -302,9 +303,9 @@ const degraded = {
   },
   QuorumAtRisk: {
     meaning:
-      "A step waits because too few of the other members are alive and caught up. The message names it.",
+      "A step waits because too few of the other members are alive and caught up, or because their volumes were deleted. The message names it.",
     action:
-      "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first.",
+      "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first. If all volumes of a larger store were deleted, raise it by one.",
   },
   ScaleInWaits: {
     meaning:

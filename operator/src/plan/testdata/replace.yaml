@@ -772,3 +772,115 @@ steps:
 conditions:
   Progressing: "True ScalingOut: scale out from 1 to 3 replicas; new members are catching up: slots 1, 2; replicas are being started"
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up"
+---
+title: "all claims were deleted: no process is ended, since the others may be ending, too"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+steps: []
+conditions:
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4"
+---
+title: "all claims were deleted, and the store grows: no process is ended before the new member has the data"
+given:
+  spec: { replicas: 4 }
+  configuration: { voters: a b c, learners: d, behind: d }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+steps:
+  - 'recordScaleOut {"generation":1,"target":4,"from":3,"startedTime":"1970-01-01T02:46:40.000Z","givenUp":0,"keptClaims":["claim-3"]} # scale out from 3 to 4 replicas'
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 4 replicas; new members are catching up: slot 3"
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: a new member gets the data first"
+---
+title: "all claims but one were deleted: a member is replaced"
+given:
+  configuration: { voters: a b c d, leader: d }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+steps:
+  - "latch Restart slot 0 pod-0 @10 # the volume of slot 0 was deleted while in use: restart on a new volume"
+  - "restartSlot 0 pod-0 evict # the volume of slot 0 was deleted while in use: restart on a new volume"
+conditions:
+  Progressing: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the volume of slot 1 was deleted while in use: restart on a new volume; the volume of slot 2 was deleted while in use: restart on a new volume"
+---
+title: "the only claim that was not deleted belongs to a member that lags: no process is ended"
+given:
+  configuration: { voters: a b c d e, behind: e }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+    - { says: member d, claim: deleting }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 6"
+---
+title: "all claims of the largest store were deleted: the status names no number above the limit"
+given:
+  configuration: { voters: a b c d e f g h i }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+    - { says: member d, claim: deleting }
+    - { says: member e, claim: deleting }
+    - { says: member f, claim: deleting }
+    - { says: member g, claim: deleting }
+    - { says: member h, claim: deleting }
+    - { says: member i, claim: deleting }
+steps: []
+conditions:
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: set spec.replicas to 8, and to 9 again when the member has left"
+---
+title: "a claim was deleted just now: its process is kept, since the other claims may follow"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b, claim: deleting, deleted: 9 }
+    - { says: member c }
+steps: []
+conditions:
+  Progressing: "True Replacing: the volume of slot 1 was deleted while in use: its member is replaced shortly"
+  Degraded: "True Replacing: the volume of slot 1 was deleted while in use: its member is replaced shortly"
+---
+title: "one claim was deleted ten seconds ago: its member is replaced"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b, claim: deleting, deleted: 10 }
+    - { says: member c }
+steps:
+  - "latch Restart slot 1 pod-1 @10 # the volume of slot 1 was deleted while in use: restart on a new volume"
+  - "restartSlot 1 pod-1 evict # the volume of slot 1 was deleted while in use: restart on a new volume"
+conditions:
+  Progressing: "True Replacing: the volume of slot 1 was deleted while in use: restart on a new volume"
+  Degraded: "True Replacing: the volume of slot 1 was deleted while in use: restart on a new volume"
+---
+title: "all volumes are gone already: a member is replaced at once, since no volume can be kept"
+given:
+  configuration: { voters: a b c, leader: c }
+  slots:
+    - { says: member a, claim: none }
+    - { says: member b, claim: none }
+    - { says: member c, claim: none }
+steps:
+  - "latch Restart slot 0 pod-0 @10 # the volume of slot 0 was deleted while in use: restart on a new volume"
+  - "restartSlot 0 pod-0 evict # the volume of slot 0 was deleted while in use: restart on a new volume"
+conditions:
+  Progressing: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the volume of slot 1 was deleted while in use: restart on a new volume; the volume of slot 2 was deleted while in use: restart on a new volume"

@@ -116,6 +116,11 @@ it.each<[what: string, spec: object, isAdvised: boolean]>([
   );
 });
 
+it("a deleted claim has the time of its deletion", async () => {
+  const deleted = { ...claim, metadata: { ...claim.metadata, deletionTimestamp: new Date(5000) } };
+  expect((await slotOf({ claim: deleted })).claim).toMatchObject({ deleting: true, deletedAt: 5000 });
+});
+
 const anywhere = undefined;
 const tiedTo = (key: string, ...values: string[]): V1NodeSelectorTerm[] => [
   { matchExpressions: [{ key, operator: "In", values }] },

@@ -254,9 +254,11 @@ function claimOf({ claims, missingClass }: StoreObjects, index: number, place: P
   const claim = claims.get(index);
   if (claim === undefined) return undefined;
   const isBound = claim.spec?.volumeName !== undefined && claim.spec.volumeName !== "";
+  const deletedAt = claim.metadata?.deletionTimestamp;
   return {
     uid: claim.metadata?.uid ?? "",
-    deleting: claim.metadata?.deletionTimestamp !== undefined,
+    deleting: deletedAt !== undefined,
+    ...(deletedAt === undefined ? {} : { deletedAt: new Date(deletedAt).getTime() }),
     lost: claim.status?.phase === "Lost" || place.isVolumeGone,
     attachableElsewhere: place.attachableElsewhere,
     ...(place.missingLabels === undefined ? {} : { missingLabels: place.missingLabels }),
