@@ -34,7 +34,7 @@ export function planBootstrap(view: View): Outcome {
     (index) => view.slot(index)?.report.kind !== "blank",
   );
   if (unasked.length > 0 || steps.length > 0) {
-    const message = `waiting for replicas to report a blank disk: ${describeSlots(view, unasked)}`;
+    const message = `waiting for replicas to report whether their disks have data: ${describeSlots(view, unasked)}`;
     const troubles = explainWaiting(view, unasked).map((finding) => explainSurplus(view, unasked, finding));
     return { steps, findings: [...troubles, progress("WaitingForBlankDisks", message)] };
   }

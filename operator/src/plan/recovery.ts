@@ -157,7 +157,12 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
 }
 
 function warnOfDeletedClaims(view: View, slots: readonly number[]): string {
-  return `The replicas in ${describeSlots(view, slots)} run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see "When the majority is lost" in docs/guide/troubleshooting.md`;
+  const where = describeSlots(view, slots);
+  const warning =
+    slots.length === 1
+      ? `The replica in ${where} runs on a deleted claim, and its data is lost when its pod ends. Don't delete this pod`
+      : `The replicas in ${where} run on deleted claims, and their data is lost when their pods end. Don't delete these pods`;
+  return `${warning}: see "When the majority is lost" in docs/guide/troubleshooting.md`;
 }
 
 /**

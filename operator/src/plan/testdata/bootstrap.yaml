@@ -10,8 +10,8 @@ steps:
   - "startSlot 1 # the disk in this slot has to be checked before a cluster is bootstrapped"
   - "startSlot 2 # the disk in this slot has to be checked before a cluster is bootstrapped"
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slots 0, 1, 2"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slots 0, 1, 2"
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slots 0, 1, 2"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 0, 1, 2"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "a slot without an answer blocks the bootstrap (B3)"
@@ -25,7 +25,7 @@ given:
 steps: []
 conditions:
   Available: "False PodUnschedulable: the cluster is not bootstrapped yet: processes are not running: slot 2 (Unschedulable)"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 2 (Unschedulable)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 2 (Unschedulable)"
   Degraded: "True PodUnschedulable: processes are not running: slot 2 (Unschedulable)"
 ---
 title: "a quota that refuses the pods is reported with Kubernetes' message"
@@ -41,7 +41,7 @@ steps:
   - "startSlot 2 # the disk in this slot has to be checked before a cluster is bootstrapped"
 conditions:
   Available: "False PodRejected: the cluster is not bootstrapped yet: Kubernetes refuses to create the pods of slots 1 (rejected: exceeded quota: small), 2 (the same): correct spec, or the quotas and admission policies of the namespace"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slots 1 (rejected: exceeded quota: small), 2 (the same)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 1 (rejected: exceeded quota: small), 2 (the same)"
   Degraded: "True PodRejected: Kubernetes refuses to create the pods of slots 1 (rejected: exceeded quota: small), 2 (the same): correct spec, or the quotas and admission policies of the namespace"
 ---
 title: "a volume that can't be mounted before the bootstrap is trouble after ten minutes"
@@ -54,7 +54,7 @@ given:
 steps: []
 conditions:
   Available: "False PodStuck: the cluster is not bootstrapped yet: the process of slot 1 has not started for ten minutes: see `kubectl describe pod`, or its log if it recovers a large disk. If its volume is lost, delete the claim and the pod"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 1 (Starting)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 1 (Starting)"
   Degraded: "True PodStuck: the process of slot 1 has not started for ten minutes: see `kubectl describe pod`, or its log if it recovers a large disk. If its volume is lost, delete the claim and the pod"
 ---
 title: "a process that is starting blocks the bootstrap, and is no trouble for ten minutes"
@@ -66,8 +66,8 @@ given:
     - { says: silent 599, replica: Starting }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slot 1 (Starting)"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 1 (Starting)"
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slot 1 (Starting)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 1 (Starting)"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "a kept claim above the wanted slots has to be checked, too (B3)"
@@ -82,8 +82,8 @@ steps:
   - "startSlot 1 # the disk in this slot has to be checked before a cluster is bootstrapped"
   - "startSlot 2 # the disk in this slot has to be checked before a cluster is bootstrapped"
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slots 1, 2"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slots 1, 2"
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slots 1, 2"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 1, 2"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "all disks are blank: the first member is recorded, then bootstrapped"
@@ -175,7 +175,7 @@ steps:
   - "restartSlot 2 pod-2 delete # the process has an old template and serves nothing"
 conditions:
   Available: "False PodImagePull: the cluster is not bootstrapped yet: processes are not running: slots 0 (ImagePull), 1 (ImagePull), 2 (ImagePull)"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report a blank disk: slots 0 (ImagePull), 1 (ImagePull), 2 (ImagePull)"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report whether their disks have data: slots 0 (ImagePull), 1 (ImagePull), 2 (ImagePull)"
   Degraded: "True PodImagePull: processes are not running: slots 0 (ImagePull), 1 (ImagePull), 2 (ImagePull)"
 ---
 title: "kept claims: every slot is started, and no cluster is bootstrapped (E3)"
@@ -254,7 +254,7 @@ given:
 steps: []
 conditions:
   Available: "False PodUnschedulable: the cluster is not bootstrapped yet: processes are not running: slots 0 (Unschedulable: storage class fast does not exist), 1 (the same)"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slots 0 (Unschedulable: storage class fast does not exist), 1 (the same)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 0 (Unschedulable: storage class fast does not exist), 1 (the same)"
   Degraded: "True PodUnschedulable: processes are not running: slots 0 (Unschedulable: storage class fast does not exist), 1 (the same)"
 ---
 title: "kept claims: one of three disks has a member that has had no leader for a day: trouble, and no bootstrap (B3, E13)"
@@ -367,5 +367,5 @@ given:
 steps: []
 conditions:
   Available: "False PodUnschedulable: the cluster is not bootstrapped yet: processes are not running: slot 1 (Unschedulable); spec.replicas is 1, but the volumes above may hold a cluster: they have to be checked first"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 1 (Unschedulable)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 1 (Unschedulable)"
   Degraded: "True PodUnschedulable: processes are not running: slot 1 (Unschedulable); spec.replicas is 1, but the volumes above may hold a cluster: they have to be checked first"

@@ -631,5 +631,5 @@ steps:
   - "restartSlot 0 pod-0 delete # the process has an old template and serves nothing"
 conditions:
   Available: "False PodCrashLoop: the cluster is not bootstrapped yet: processes are not running: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report a blank disk: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report whether their disks have data: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
   Degraded: "True PodCrashLoop: processes are not running: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"

@@ -46,7 +46,7 @@ given:
 steps: []
 conditions:
   Available: "False NameTaken: the cluster is not bootstrapped yet: the name of an object is taken: bootstrap"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slots 0, 1, 2"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 0, 1, 2"
   Degraded: "True NameTaken: the name of an object is taken: bootstrap"
 ---
 title: "the peer Service's name is taken from members that know each other: the plan goes on"

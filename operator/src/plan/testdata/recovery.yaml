@@ -194,7 +194,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replica in slot 0 runs on a deleted claim, and its data is lost when its pod ends. Don't delete this pod: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
 ---
 title: "a replica on a deleted claim is not restarted to learn where its log ends"
 given:
@@ -208,7 +208,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replica in slot 0 runs on a deleted claim, and its data is lost when its pod ends. Don't delete this pod: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
 ---
 title: "recorded: the process in the slot starts again to recover its disk"
 given:
@@ -237,7 +237,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the recovery waits. The replicas in slot 0 run on deleted claims, and their data is lost when their pods end. Don't delete these pods: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+  Degraded: "True MajorityLost: the recovery waits. The replica in slot 0 runs on a deleted claim, and its data is lost when its pod ends. Don't delete this pod: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
 ---
 title: "recorded: the process of a store that was stopped meanwhile is started"
 given:

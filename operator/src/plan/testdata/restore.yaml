@@ -8,8 +8,8 @@ given:
     - { says: silent 5, replica: Starting }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slot 2 (Starting)"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 2 (Starting)"
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slot 2 (Starting)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 2 (Starting)"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "when all disks are blank, the restore is recorded, and no empty cluster is bootstrapped"
@@ -146,7 +146,7 @@ steps:
   - "restartSlot 0 pod-0 delete # the process serves nothing, and its restore is no longer needed"
 conditions:
   Available: "False NotFounded: the cluster is not bootstrapped yet: processes that serve nothing are being restarted with the new template"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report a blank disk: slot 0 (Starting: secret keys not found)"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report whether their disks have data: slot 0 (Starting: secret keys not found)"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "the status is lost while a process restores a backup: it is left alone"
@@ -156,8 +156,8 @@ given:
   slots: [ { says: silent 90, replica: Starting, restores: true } ]
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report a blank disk: slot 0 (Starting)"
-  Progressing: "True WaitingForBlankDisks: waiting for replicas to report a blank disk: slot 0 (Starting)"
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slot 0 (Starting)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 0 (Starting)"
   Degraded: "False NotFounded: there are no members yet"
 ---
 title: "a process that has restored a backup is left alone while it serves"
