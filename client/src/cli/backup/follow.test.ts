@@ -55,6 +55,7 @@ class MemoryTarget implements BackupTarget {
   missingVolume: (() => Error) | undefined;
   /** New backups wait for this. */
   answers: Promise<void> = Promise.resolve();
+  onSent?: () => void;
 
   async list(): Promise<readonly BackupEntry[]> {
     return this.missingVolume === undefined ? this.entries : [];
@@ -336,6 +337,9 @@ it("a target that does not answer is reported until the backup continues", async
   ends.push(answer);
   await eventually(() => expect(state.report.problem).toContain("check that memory answers"));
   expect(said).toEqual([state.report.problem]);
+  // A slow upload is progress, although the target accepts no further data meanwhile.
+  target.onSent?.();
+  expect(state.report.problem).toBeUndefined();
   answer();
   await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
 });

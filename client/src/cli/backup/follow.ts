@@ -72,6 +72,7 @@ export class Follower {
       state.stallProblem = isStalled ? problem : undefined;
       if (isStalled) say(problem);
     });
+    target.onSent = () => this.#stall.progressed();
     this.#options = {
       ...options,
       progress: (bytes) => {

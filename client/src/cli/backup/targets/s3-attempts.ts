@@ -19,6 +19,8 @@ export interface AttemptOptions {
   /** Called for each attempt that neither sends data nor gets an answer for `warnAfterMs`. */
   readonly say?: (line: string) => void;
   readonly warnAfterMs?: number;
+  /** Called for each piece of a body that is written to the socket. */
+  readonly onSent?: () => void;
   /** Interrupts the requests after `graceMs`. */
   readonly signal?: AbortSignal | undefined;
   readonly graceMs?: number;
@@ -26,7 +28,7 @@ export interface AttemptOptions {
 
 /** Supervises each attempt of a request until its answer begins. The SDK retries the errors that are passed on. */
 export function superviseAttempts(client: S3Client, options: AttemptOptions): void {
-  const { say, warnAfterMs = WARN_AFTER_MS, signal, graceMs = GRACE_MS } = options;
+  const { say, onSent, warnAfterMs = WARN_AFTER_MS, signal, graceMs = GRACE_MS } = options;
   const handler = client.config.requestHandler;
   const handle = handler.handle.bind(handler);
   let hasAnswered = false;
@@ -45,10 +47,14 @@ export function superviseAttempts(client: S3Client, options: AttemptOptions): vo
     };
     if (signal?.aborted) interrupt();
     else signal?.addEventListener("abort", interrupt);
+    const sent = (): void => {
+      stall.progressed();
+      onSent?.();
+    };
     // A retry needs the bytes again, so the request itself keeps them.
     const attempt = { ...request };
     if (request.body instanceof Uint8Array)
-      attempt.body = Readable.from(chunksOf(request.body, stall), { objectMode: false });
+      attempt.body = Readable.from(chunksOf(request.body, sent), { objectMode: false });
     try {
       const answer = await stall.during(() =>
         handle(attempt, { ...handlerOptions, abortSignal: interruption.signal }),
@@ -67,9 +73,9 @@ export function superviseAttempts(client: S3Client, options: AttemptOptions): vo
   };
 }
 
-function* chunksOf(body: Uint8Array, stall: StallTimer): Generator<Uint8Array> {
+function* chunksOf(body: Uint8Array, sent: () => void): Generator<Uint8Array> {
   for (let at = 0; at < body.length; at += CHUNK_BYTES) {
-    stall.progressed();
+    sent();
     yield body.subarray(at, at + CHUNK_BYTES);
   }
 }

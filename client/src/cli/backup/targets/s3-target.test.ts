@@ -223,7 +223,9 @@ describe("backups in S3", () => {
   it("are written to the socket in small pieces, because TLS shows no progress within a write", async () => {
     const writes = vi.spyOn(ClientRequest.prototype, "write");
     onTestFinished(() => writes.mockRestore());
+    target.onSent = vi.fn();
     await write(Buffer.alloc(150_000));
+    expect(target.onSent).toHaveBeenCalledTimes(3);
     expect(writes.mock.calls.map(([chunk]) => chunk.length)).toEqual([65_536, 65_536, 18_928]);
   });
 

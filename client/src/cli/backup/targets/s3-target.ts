@@ -31,8 +31,14 @@ export function openS3Target(place: string, env: CliIo["env"], options?: S3Clien
   const folder = prefix.replace(/^\/+|\/+$/g, "");
   // Other places may have other keys than the one that the pod was made for.
   const isOwn = place === env.RSTORE_BACKUP_PLACE;
-  const client = openS3Client(env, { ...(isOwn && { secretFolder: SECRET_FOLDER }), ...options });
-  return new S3Target(client, { place, bucket, folder: folder === "" ? "" : `${folder}/` }, options?.say);
+  const onSent = (): void => target.onSent?.();
+  const client = openS3Client(env, { ...(isOwn && { secretFolder: SECRET_FOLDER }), ...options, onSent });
+  const target: BackupTarget = new S3Target(
+    client,
+    { place, bucket, folder: folder === "" ? "" : `${folder}/` },
+    options?.say,
+  );
+  return target;
 }
 
 interface S3Place {

@@ -12,6 +12,8 @@ export interface BackupTarget {
   delete(name: string): Promise<void>;
   /** Whether a backup is still there. */
   has?(entry: Omit<BackupEntry, "name" | "bytes">): boolean | Promise<boolean>;
+  /** A target that collects large parts calls this while it sends them. */
+  onSent?: () => void;
 }
 
 export interface BackupSink {
