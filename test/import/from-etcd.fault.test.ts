@@ -122,10 +122,11 @@ describe(`an import from a running ${sourceName}`, () => {
     expect(refused.code).toBe(2);
     expect(refused.stderr).toMatch(/etcd does not have the key "old\/2", which rstore has.*--delete-extra/);
     expect(await to.contents()).toEqual(before);
-    const { result, stderr } = await run("--delete-extra").end();
+    const { result, stderr } = await run("--delete-extra", "--overwrite").end();
     expect(result, stderr).toMatchObject({ written: 1, deleted: 1 });
     await expectSame();
-    expect((await run().end()).result).toMatchObject({ written: 0, deleted: 0 });
+    await from.put("new", "needs no flag");
+    expect((await run().end()).result).toMatchObject({ written: 1, deleted: 0 });
   });
 
   it("that is repeated renews the leases of keys that it need not write", async () => {
@@ -203,7 +204,7 @@ describe(`an import from a running ${sourceName}`, () => {
     killed.signal("SIGKILL");
     await killed.end();
     await workload.run(100);
-    expect(await run("--delete-extra").end()).toMatchObject({ code: 0 });
+    expect(await run("--delete-extra", "--overwrite").end()).toMatchObject({ code: 0 });
 
     const gate = await Gate.open();
     onTestFinished(() => gate.close());

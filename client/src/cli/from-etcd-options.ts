@@ -9,6 +9,7 @@ export interface FromEtcdFlags {
   readonly follow?: boolean;
   readonly untilRevision?: bigint;
   readonly deleteExtra?: boolean;
+  readonly overwrite?: boolean;
   readonly etcdCacert?: string;
   readonly etcdCert?: string;
   readonly etcdKey?: string;
@@ -16,7 +17,12 @@ export interface FromEtcdFlags {
 }
 
 const forFiles = ["skipExisting", "withLeases", "fromLine"];
-const needEtcd = { follow: "--follow", untilRevision: "--until-revision", deleteExtra: "--delete-extra" };
+const needEtcd = {
+  follow: "--follow",
+  untilRevision: "--until-revision",
+  deleteExtra: "--delete-extra",
+  overwrite: "--overwrite",
+};
 
 export function addFromEtcdOptions(command: Command): Command {
   return command
@@ -32,6 +38,7 @@ export function addFromEtcdOptions(command: Command): Command {
         .implies({ follow: true }),
     )
     .option("--delete-extra", "delete keys in rstore that the etcd does not have")
+    .option("--overwrite", "replace keys that differ in rstore by those of the etcd")
     .option("--etcd-cacert <file>", "CA certificates that verify the etcd")
     .option("--etcd-cert <file>", "client certificate for the etcd")
     .option("--etcd-key <file>", "private key of the client certificate")
@@ -62,6 +69,7 @@ export async function maybeImportFromEtcd(
     follow: flags.follow ?? false,
     untilRevision: flags.untilRevision,
     deleteExtra: flags.deleteExtra ?? false,
+    overwrite: flags.overwrite ?? false,
   });
   return true;
 }

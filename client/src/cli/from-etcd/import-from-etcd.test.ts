@@ -45,7 +45,7 @@ describe("keys with a lease in rstore", () => {
   });
 
   test("stay if etcd does not have the lease, such as locks of other programs", async () => {
-    expect(await run()).toMatchObject({
+    expect(await run("--overwrite")).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("have the same key at revision"),
       stderr: expect.stringContaining("1 other deleted"),
@@ -55,7 +55,7 @@ describe("keys with a lease in rstore", () => {
 
   test("are named if they stay, since etcd may have revoked their lease after an earlier import", async () => {
     const stderr = expect.stringMatching(/etcd does not have the key "lock", .*--delete-extra/);
-    expect(await run()).toMatchObject({ code: 0, stderr });
+    expect(await run("--overwrite")).toMatchObject({ code: 0, stderr });
   });
 
   test("are deleted with --delete-extra", async () => {
@@ -63,6 +63,64 @@ describe("keys with a lease in rstore", () => {
     expect(await contents()).toEqual({ a: "1" });
   });
 });
+
+describe("a repeated import", () => {
+  beforeEach(async () => {
+    for (const key of ["a", "b", "c"]) from.put(key, "old");
+    from.leases.add(7n);
+    await run();
+  });
+
+  test.each([
+    ["a new value", "b", () => clientOf([to]).put("b", "new")],
+    ["a new lease", "b", () => clientOf([to]).put("b", "old", { lease: 8n })],
+    ["a delete", "b", () => clientOf([to]).delete("b")],
+    ["a new key with a copied lease", "d", () => clientOf([to]).put("d", "new", { lease: 7n })],
+  ])("undoes %s in rstore only with --overwrite", async (_, key, change) => {
+    await change();
+    from.put("z", "old");
+    const before = await contents();
+    const stderr = expect.stringMatching(`differ in the key "${key}"\\. Nothing was written.*--overwrite`);
+    for (const flags of [[], ["--dry-run"], ["--follow"]]) {
+      expect(await run(...flags)).toMatchObject({ code: 2, stderr });
+    }
+    expect(await contents()).toEqual(before);
+    expect(await run("--overwrite")).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "old", b: "old", c: "old", z: "old" });
+  });
+
+  test("names both flags at once if it needs both, and replaces no value with --delete-extra", async () => {
+    await clientOf([to]).put("b", "new");
+    from.delete("c");
+    expect((await run()).stderr).toMatch(/the key "b".*--overwrite.*the key "c".*--delete-extra/s);
+    expect(await run("--delete-extra")).toMatchObject({ code: 2 });
+    expect(await contents()).toEqual({ a: "old", b: "new", c: "old" });
+  });
+
+  test("needs no flag for keys that an interrupted copy did not reach", async () => {
+    await clientOf([to]).delete("b");
+    await clientOf([to]).delete("c");
+    expect(await run()).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "old", b: "old", c: "old" });
+  });
+});
+
+test.each([
+  ["put", () => from.put("a", "late")],
+  ["delete", () => from.delete("a")],
+])(
+  "a follower keeps and names a key that a program has written to rstore (%s in etcd)",
+  async (_, change) => {
+    from.put("a", "old");
+    from.onWatch = async () => {
+      await clientOf([to]).put("a", "mine");
+      change();
+    };
+    const stderr = expect.stringContaining('differ in the key "a"');
+    expect(await run("--until-revision", "3")).toMatchObject({ code: 1, stderr });
+    expect(await contents()).toEqual({ a: "mine" });
+  },
+);
 
 test.each([
   ["checked", 1],
@@ -221,7 +279,7 @@ describe("when a key changes in rstore after the copy has read it", () => {
       delete to.hooks.batch;
       await change();
     };
-    return run("--delete-extra");
+    return run("--delete-extra", "--overwrite");
   }
 
   test.each([
@@ -259,7 +317,7 @@ test("an import continues with the next key when rstore compacts the revision th
     }
   });
   const stderr = expect.stringContaining("3 keys, 1 of them written, 0 others deleted");
-  expect(await run("--prefix", "app/")).toMatchObject({ code: 0, stderr });
+  expect(await run("--prefix", "app/", "--overwrite")).toMatchObject({ code: 0, stderr });
 });
 
 test("a dry run names a key that is empty without its prefix", async () => {

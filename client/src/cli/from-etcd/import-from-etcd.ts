@@ -9,7 +9,7 @@ import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 import { Follower, WentBackError } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
-import { type KeyList, keysText } from "./key-list.ts";
+import { KeyList, keysText } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, Mirror } from "./mirror.ts";
 
@@ -22,6 +22,8 @@ export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
   /** Ends when rstore has this revision of etcd. */
   readonly untilRevision: bigint | undefined;
   readonly deleteExtra: boolean;
+  /** Also replaces keys that programs may have changed in rstore before the import. */
+  readonly overwrite: boolean;
   readonly dryRun: boolean;
 }
 
@@ -187,7 +189,7 @@ class EtcdImport {
   /** Throws if there are keys that can't be imported. Writes nothing. */
   async #check(revision: bigint): Promise<number> {
     const { options, mirror } = this.#parts;
-    const { keys, tooLong, hasEmpty, extra } = await mirror.check(revision);
+    const { keys, tooLong, hasEmpty, extra, isUsed } = await mirror.check(revision);
     if (tooLong.count > 0) {
       const message = `etcd has ${keysText(tooLong)}, longer than 1,024 bytes, the limit of rstore. Nothing was written: delete them, or select other keys with --prefix`;
       throw new CliError(exitCodes.usage, message);
@@ -196,11 +198,12 @@ class EtcdImport {
       const message = `etcd has the key "${printable(options.prefix, "utf8")}", which is empty without its prefix. Nothing was written: delete it, or give a --dest-prefix that is not empty`;
       throw new CliError(exitCodes.usage, message);
     }
-    if (extra.count > 0 && !options.deleteExtra) {
-      const selection = isRenaming(options) ? "give a --dest-prefix" : "import only a --prefix";
-      const message = `${missingText(extra, options)}, which rstore has: deleted in etcd after an earlier import, or written by other programs. Nothing was written. Other programs keep their keys if you ${selection} that they don't use; --delete-extra deletes what etcd does not have`;
-      throw new CliError(exitCodes.usage, message);
-    }
+    const conflicts = isUsed && !options.overwrite ? await mirror.conflicts(revision) : new KeyList();
+    const refusals = [
+      ...(conflicts.count > 0 ? [conflictsRefusal(conflicts, options)] : []),
+      ...(extra.count > 0 && !options.deleteExtra ? [extraRefusal(extra, options)] : []),
+    ];
+    if (refusals.length > 0) throw new CliError(exitCodes.usage, refusals.join("\n"));
     return keys;
   }
 
@@ -347,8 +350,8 @@ class EtcdImport {
       [
         `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
         options.follow
-          ? `Next: start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: it would replace what they write.`
-          : "Next: run the import again with --follow, which copies all changes until you switch the programs over.",
+          ? `Next: start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`
+          : "Next: before any program writes to rstore, run the import again with --follow --overwrite. It copies all changes until you switch the programs over.",
         ...(leaseMs === undefined
           ? []
           : [
@@ -361,6 +364,18 @@ class EtcdImport {
 
 function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
   return Buffer.compare(prefix, destination) !== 0;
+}
+
+function conflictsRefusal(keys: KeyList, options: FromEtcdOptions): string {
+  return `etcd and rstore differ in ${keysText(keys)}. Nothing was written, because rstore may have the newer data. If programs write to rstore already, ${selectionText(options)} that they don't use. If none does, as after an interrupted import, add --overwrite`;
+}
+
+function extraRefusal(keys: KeyList, options: FromEtcdOptions): string {
+  return `${missingText(keys, options)}, which rstore has: deleted in etcd after an earlier import, or written by other programs. Nothing was written. Other programs keep their keys if you ${selectionText(options)} that they don't use; --delete-extra deletes what etcd does not have`;
+}
+
+function selectionText(options: FromEtcdOptions): string {
+  return isRenaming(options) ? "give a --dest-prefix" : "import only a --prefix";
 }
 
 /** The keys have their names in rstore. If the import renames keys, etcd may have unrelated keys of these names. */

@@ -21,11 +21,15 @@ const putUsualMaxBytes = 1_536 * 1_024;
 /** A write to rstore. */
 export type Change = EtcdKey & { readonly isDeleted: boolean };
 
-/** A write of a copy, with the state of its key in rstore when the copy read it. */
-interface Replacement extends Change {
+/** The state of a key in rstore when the import read it. */
+interface FoundState {
   /** 0n: the key did not exist. */
   readonly foundRevision: bigint;
   readonly hadLease: boolean;
+}
+
+/** A write of a copy. */
+interface Replacement extends Change, FoundState {
   /** The key had the value and the lease of the write. */
   readonly wasSame: boolean;
 }
@@ -49,6 +53,8 @@ export interface Check {
   readonly hasEmpty: boolean;
   /** Keys of rstore alone, without a lease. */
   readonly extra: KeyList;
+  /** Whether rstore has any key where the import writes. */
+  readonly isUsed: boolean;
 }
 
 export interface Comparison {
@@ -85,8 +91,13 @@ export class Mirror {
     this.#rstore = options.client.prefix(options.destination);
   }
 
+  /** Writes the changes of a follower, except to keys that another program has written in rstore. */
   window(): PutWindow<Change> {
-    return new PutWindow((change) => this.#write(change));
+    return new PutWindow(async (change) => {
+      const found = await this.#read(change.key);
+      if (found === undefined || this.#own.has(found.modRevision))
+        await this.#replace(change, stateOf(found));
+    });
   }
 
   /** Records that a follower has written all changes of etcd up to a revision. */
@@ -100,15 +111,49 @@ export class Mirror {
     const [tooLong, extra] = [new KeyList(), new KeyList()];
     let keys = 0;
     let hasEmpty = false;
+    let isUsed = false;
     for await (const { key, left, right } of this.#sides(revision, { keysOnly: true })) {
       if (right !== undefined) this.#own.addFound(right.modRevision);
+      isUsed ||= right !== undefined;
       if (left !== undefined) keys++;
       // The copy of a lease may outlive the original, and its keys with it.
       else if (right?.lease === undefined) extra.add(destination, key);
       if (destination.length + key.length > keyMaxBytes) tooLong.add(range.prefix, key);
       hasEmpty ||= destination.length + key.length === 0;
     }
-    return { keys, tooLong, hasEmpty, extra };
+    return { keys, tooLong, hasEmpty, extra, isUsed };
+  }
+
+  /**
+   * Finds keys whose state in rstore a copy would undo, except the extra keys of `check`. Nothing tells whether a program
+   * has changed such a key in rstore, or in etcd after an earlier import.
+   */
+  async conflicts(revision: bigint): Promise<KeyList> {
+    const { destination, deleteExtra } = this.#options;
+    const found = new KeyList();
+    const hasEnded = this.#endedLeases();
+    // An earlier import has reached this key, at this revision of etcd or a later one.
+    let lastKey: Uint8Array | undefined;
+    let copiedRevision = 0n;
+    for await (const sides of this.#sides(revision, {})) {
+      const { key, left, right } = sides;
+      if (right === undefined) continue;
+      if (left === undefined) {
+        if (!deleteExtra && right.lease !== undefined && !(await hasEnded(right)))
+          found.add(destination, key);
+      } else if (isSame(sides)) {
+        lastKey = key;
+        if (left.modRevision > copiedRevision) copiedRevision = left.modRevision;
+      } else found.add(destination, key);
+    }
+    if (lastKey === undefined) return found;
+    for await (const { key, left, right } of this.#sides(revision, { keysOnly: true })) {
+      if (Buffer.compare(key, lastKey) > 0) break;
+      // A missing key with a lease may have expired.
+      const wasDeleted = right === undefined && left?.lease === 0n && left.createRevision <= copiedRevision;
+      if (wasDeleted) found.add(destination, key);
+    }
+    return found;
   }
 
   /** Finds keys that a store with the default limit refuses for the size of their values. */
@@ -127,7 +172,8 @@ export class Mirror {
     const beganMs = performance.now();
     const window = new PutWindow<Replacement>(async (replacement) => {
       if (replacement.wasSame && (await this.#keepLease(replacement.lease, beganMs))) return;
-      if (await this.#replace(replacement)) counts[replacement.isDeleted ? "deleted" : "written"]++;
+      if (await this.#replace(replacement, replacement))
+        counts[replacement.isDeleted ? "deleted" : "written"]++;
     });
     const hasEnded = this.#endedLeases();
     let total = 0;
@@ -227,13 +273,12 @@ export class Mirror {
     return left?.lease === 0n && left.modRevision <= this.#reached;
   }
 
-  /** Resolves to false, and writes nothing, if another program has changed the key since the copy read it. */
-  async #replace(replacement: Replacement): Promise<boolean> {
-    const { foundRevision, hadLease } = replacement;
+  /** Resolves to false, and writes nothing, if another program has changed the key since the import read it. */
+  async #replace(change: Change, { foundRevision, hadLease }: FoundState): Promise<boolean> {
     // The key may have ended with its lease.
     for (const expectedModRevision of hadLease ? [foundRevision, 0n] : [foundRevision]) {
       try {
-        await this.#write(replacement, { expectedModRevision });
+        await this.#write(change, { expectedModRevision });
         return true;
       } catch (error) {
         if (!(error instanceof RstoreError && error.reason === "compare-failed")) throw error;
@@ -242,9 +287,17 @@ export class Mirror {
     return false;
   }
 
+  async #read(key: Uint8Array): Promise<KeyValue | undefined> {
+    try {
+      return (await this.#rstore.get(key, { timeoutMs: this.#options.patienceMs })).keyValue;
+    } catch (error) {
+      throw error instanceof RstoreError ? this.#errorOfKey(key, error) : error;
+    }
+  }
+
   async #write(change: Change, condition: { readonly expectedModRevision?: bigint } = {}): Promise<void> {
     const { key, value, lease, isDeleted } = change;
-    const { range, leases, patienceMs } = this.#options;
+    const { leases, patienceMs } = this.#options;
     const options = { timeoutMs: patienceMs, ...condition };
     try {
       // etcd has deleted the keys of an expired lease.
@@ -257,13 +310,15 @@ export class Mirror {
       this.#own.addWritten(revision);
     } catch (error) {
       if (!(error instanceof RstoreError) || error.reason === "compare-failed") throw error;
-      if (error.reason !== "lease-not-found") {
-        const message = `key ${printable(Buffer.concat([range.prefix, key]), "utf8")}: ${error.message}`;
-        throw new CliError(exitCodeFrom(error), message, { cause: error });
-      }
+      if (error.reason !== "lease-not-found") throw this.#errorOfKey(key, error);
       leases.lose(lease);
       await this.#write(change, condition);
     }
+  }
+
+  #errorOfKey(key: Uint8Array, error: RstoreError): CliError {
+    const name = printable(Buffer.concat([this.#options.range.prefix, key]), "utf8");
+    return new CliError(exitCodeFrom(error), `key ${name}: ${error.message}`, { cause: error });
   }
 }
 
@@ -275,10 +330,13 @@ function replacementOf(sides: KeySides): Replacement {
   return {
     ...(left ?? { key, value: noBytes, lease: 0n }),
     isDeleted: left === undefined,
-    foundRevision: right?.modRevision ?? 0n,
-    hadLease: right?.lease !== undefined,
+    ...stateOf(right),
     wasSame: isSame(sides),
   };
+}
+
+function stateOf(found: KeyValue | undefined): FoundState {
+  return { foundRevision: found?.modRevision ?? 0n, hadLease: found?.lease !== undefined };
 }
 
 function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
