@@ -174,7 +174,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Go's client then logs in at another member.",
   },
   {
-    call: "Watch at a member without a leader, by a caller whose user or right it does not know",
+    call: "Watch at a member that has no leader or is not ready, by a caller whose user or right it does not know",
     etcd: "cancels the watch",
     rstore: "fails the stream with `Unavailable`",
     reason: "Other members may know both. Clients retry a stream, but not a cancelled watch.",

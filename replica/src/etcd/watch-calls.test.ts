@@ -101,10 +101,12 @@ it("a member that does not know the login yet ends the stream, because clients r
 });
 
 it.each([permissionDenied(), userUnknown("ann")])(
-  "only a member with a leader cancels a watch for lack of a user or right, because others may know newer ones (%#)",
+  "only a ready member with a leader cancels a watch for lack of a user or right, because others may know newer ones (%#)",
   async (error) => {
     expect(await refusedWatch(error, 1n)).toMatchObject({ value: { canceled: true } });
     await expect(refusedWatch(error, 0n)).rejects.toMatchObject({ reason: "not-ready" });
+    const problems = ["has no connection to the peer port of the leader"];
+    await expect(refusedWatch(error, 1n, problems)).rejects.toMatchObject({ reason: "not-ready" });
   },
 );
 

@@ -31,7 +31,7 @@ function cancelReasonOf(error: ReplicaError): string {
 
 function rightsUncertain(): ReplicaError {
   const message =
-    "this member has no leader, and knows no right of the caller to watch these keys: ask another one, or wait";
+    "this member has no leader or is behind, and knows no right of the caller to watch these keys: ask another one, or wait";
   return new ReplicaError("not-ready", message);
 }
 
@@ -199,10 +199,9 @@ class WatchSession {
   /** Clients give up a cancelled watch and show the reason. They retry a failed stream for ever, and show nothing. */
   #failIfOthersMayAccept(error: ReplicaError): void {
     const { api } = this.#parts;
-    const isLeaderless = api.answerState().leaderId === 0n;
-    const mayLackKey = isLeaderless || api.readiness().length > 0;
-    if (error.reason === "not-ready" && (mayLackKey || !isKeyUnknown(error))) throw error;
-    if (isOfAccess(error) && isLeaderless) throw rightsUncertain();
+    const mayBeOutdated = api.answerState().leaderId === 0n || api.readiness().length > 0;
+    if (error.reason === "not-ready" && (mayBeOutdated || !isKeyUnknown(error))) throw error;
+    if (isOfAccess(error) && mayBeOutdated) throw rightsUncertain();
   }
 
   #freeId(): bigint {
