@@ -122,6 +122,17 @@ test.each([
   },
 );
 
+test("a follower writes a key that changes often without reading it again", async () => {
+  const get = vi.spyOn(Keyspace.prototype, "get");
+  onTestFinished(() => void vi.restoreAllMocks());
+  from.onWatch = () => from.put("a", "1");
+  const running = run("--until-revision", "3");
+  await vi.waitUntil(async () => (await contents()).a === "1", 10_000);
+  from.put("a", "2");
+  expect(await running).toMatchObject({ code: 0 });
+  expect(get).toHaveBeenCalledTimes(1);
+});
+
 test.each([
   ["checked", 1],
   ["copied", 2],

@@ -1,3 +1,4 @@
+import { mapKeyFrom } from "../../bytes.ts";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
 import type { Keyspace } from "../../keyspace.ts";
@@ -17,19 +18,23 @@ import { scanNewest } from "./scan-newest.ts";
 const keyMaxBytes = 1_024;
 /** The default of `--request-max-bytes`. */
 const putUsualMaxBytes = 1_536 * 1_024;
+/** Keys whose last write a follower remembers. */
+const rememberedMax = 10_000;
 
 /** A write to rstore. */
 export type Change = EtcdKey & { readonly isDeleted: boolean };
 
-/** The state of a key in rstore when the import read it. */
-interface FoundState {
-  /** 0n: the key did not exist. */
-  readonly foundRevision: bigint;
-  readonly hadLease: boolean;
+/** The state of a key in rstore. */
+interface KeyState {
+  /** 0n: the key does not exist. */
+  readonly modRevision: bigint;
+  readonly hasLease: boolean;
 }
 
 /** A write of a copy. */
-interface Replacement extends Change, FoundState {
+interface Replacement extends Change {
+  /** The state of the key when the copy read it. */
+  readonly found: KeyState;
   /** The key had the value and the lease of the write. */
   readonly wasSame: boolean;
 }
@@ -93,10 +98,14 @@ export class Mirror {
 
   /** Writes the changes of a follower, except to keys that another program has written in rstore. */
   window(): PutWindow<Change> {
+    // Saves the read before each write of a key that changes often.
+    const written = new Map<string, KeyState>();
     return new PutWindow(async (change) => {
-      const found = await this.#read(change.key);
-      if (found === undefined || this.#own.has(found.modRevision))
-        await this.#replace(change, stateOf(found));
+      const id = mapKeyFrom(change.key);
+      const known = written.get(id);
+      const state = (known && (await this.#replace(change, known))) ?? (await this.#replaceOwn(change));
+      if (written.size >= rememberedMax) written.clear();
+      if (state !== undefined) written.set(id, state);
     });
   }
 
@@ -172,7 +181,7 @@ export class Mirror {
     const beganMs = performance.now();
     const window = new PutWindow<Replacement>(async (replacement) => {
       if (replacement.wasSame && (await this.#keepLease(replacement.lease, beganMs))) return;
-      if (await this.#replace(replacement, replacement))
+      if (await this.#replace(replacement, replacement.found))
         counts[replacement.isDeleted ? "deleted" : "written"]++;
     });
     const hasEnded = this.#endedLeases();
@@ -273,29 +282,31 @@ export class Mirror {
     return left?.lease === 0n && left.modRevision <= this.#reached;
   }
 
-  /** Resolves to false, and writes nothing, if another program has changed the key since the import read it. */
-  async #replace(change: Change, { foundRevision, hadLease }: FoundState): Promise<boolean> {
+  /** Resolves to the new state of the key. Writes nothing, and resolves to undefined, if it has another state than expected. */
+  async #replace(change: Change, { modRevision, hasLease }: KeyState): Promise<KeyState | undefined> {
     // The key may have ended with its lease.
-    for (const expectedModRevision of hadLease ? [foundRevision, 0n] : [foundRevision]) {
+    for (const expectedModRevision of hasLease ? [modRevision, 0n] : [modRevision]) {
       try {
-        await this.#write(change, { expectedModRevision });
-        return true;
+        return await this.#write(change, { expectedModRevision });
       } catch (error) {
         if (!(error instanceof RstoreError && error.reason === "compare-failed")) throw error;
       }
     }
-    return false;
+    return undefined;
   }
 
-  async #read(key: Uint8Array): Promise<KeyValue | undefined> {
-    try {
-      return (await this.#rstore.get(key, { timeoutMs: this.#options.patienceMs })).keyValue;
-    } catch (error) {
-      throw error instanceof RstoreError ? this.#errorOfKey(key, error) : error;
-    }
+  /** Like `#replace`, but reads the key first, and leaves it if another program has written it. */
+  async #replaceOwn(change: Change): Promise<KeyState | undefined> {
+    const { keyValue } = await this.#rstore
+      .get(change.key, { timeoutMs: this.#options.patienceMs })
+      .catch((error: unknown) => {
+        throw error instanceof RstoreError ? this.#errorOfKey(change.key, error) : error;
+      });
+    if (keyValue !== undefined && !this.#own.has(keyValue.modRevision)) return undefined;
+    return this.#replace(change, stateOf(keyValue));
   }
 
-  async #write(change: Change, condition: { readonly expectedModRevision?: bigint } = {}): Promise<void> {
+  async #write(change: Change, condition: { readonly expectedModRevision?: bigint } = {}): Promise<KeyState> {
     const { key, value, lease, isDeleted } = change;
     const { leases, patienceMs } = this.#options;
     const options = { timeoutMs: patienceMs, ...condition };
@@ -304,15 +315,16 @@ export class Mirror {
       const isGone = isDeleted || (lease !== 0n && !(await leases.ensure(lease)));
       if (isGone) {
         await this.#rstore.delete(key, options);
-        return;
+        return stateOf(undefined);
       }
       const { revision } = await this.#rstore.put(key, value, { ...options, ...(lease !== 0n && { lease }) });
       this.#own.addWritten(revision);
+      return { modRevision: revision, hasLease: lease !== 0n };
     } catch (error) {
       if (!(error instanceof RstoreError) || error.reason === "compare-failed") throw error;
       if (error.reason !== "lease-not-found") throw this.#errorOfKey(key, error);
       leases.lose(lease);
-      await this.#write(change, condition);
+      return this.#write(change, condition);
     }
   }
 
@@ -330,13 +342,13 @@ function replacementOf(sides: KeySides): Replacement {
   return {
     ...(left ?? { key, value: noBytes, lease: 0n }),
     isDeleted: left === undefined,
-    ...stateOf(right),
+    found: stateOf(right),
     wasSame: isSame(sides),
   };
 }
 
-function stateOf(found: KeyValue | undefined): FoundState {
-  return { foundRevision: found?.modRevision ?? 0n, hadLease: found?.lease !== undefined };
+function stateOf(found: KeyValue | undefined): KeyState {
+  return { modRevision: found?.modRevision ?? 0n, hasLease: found?.lease !== undefined };
 }
 
 function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
