@@ -233,6 +233,7 @@ export class RandomStore extends Replica {
       { action: "grant-keys", role, permission: { right: "write", start: this.#key(), end: undefined } },
       { action: "enable", tokenKey: Buffer.alloc(32, 1) },
       { action: "disable" },
+      { action: "set-issuer", issuer: user, audience: role, keys: "{}" },
     ];
     return changes[this.#random.below(changes.length)]!;
   }

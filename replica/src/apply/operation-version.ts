@@ -1,4 +1,4 @@
-import { FIRST_CLUSTER_VERSION, TRANSACTIONS_VERSION } from "./cluster-version.ts";
+import { CLUSTER_VERSION_SUPPORTED, FIRST_CLUSTER_VERSION, TRANSACTIONS_VERSION } from "./cluster-version.ts";
 import type { WriteOperation } from "./operation.ts";
 
 /** A feature and the cluster version that it needs. */
@@ -20,7 +20,7 @@ export function neededVersion(operation: WriteOperation): NeededVersion | undefi
 /** Whether all operations may be proposed at this cluster version. */
 export function isKnownToAll(operations: readonly WriteOperation[], version: number): boolean {
   return (
-    version >= TRANSACTIONS_VERSION ||
+    version >= CLUSTER_VERSION_SUPPORTED ||
     operations.every((operation) => (neededVersion(operation)?.version ?? FIRST_CLUSTER_VERSION) <= version)
   );
 }
