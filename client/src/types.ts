@@ -366,7 +366,7 @@ export interface MemberProgress {
   readonly active: boolean;
   /** probe, replicate or snapshot. */
   readonly state: string;
-  /** True if the member lacks entries that were committed some seconds ago. */
+  /** True if the member lacks entries that were committed some election timeouts ago. */
   readonly lagging?: true;
 }
 

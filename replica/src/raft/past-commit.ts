@@ -1,4 +1,4 @@
-/** In election timeouts. Longer than the usual pauses of a healthy member, and shorter than the timeout of a call. */
+/** In election timeouts. Longer than the usual pauses of a healthy member. */
 const PERIOD_TIMEOUTS = 2;
 
 /**

@@ -97,7 +97,7 @@ export function refuseWhileCatchingUp(
     throw new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
   }
   if (behind.length === 0 || live.length - behind.length > voters.length / 2) return;
-  const message = `the change needs members that are behind the leader: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
+  const message = `the change needs members that lack committed entries: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
   throw new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
 }
 

@@ -146,7 +146,8 @@ export declare type MemberProgress = Message<"rstore.v1.MemberProgress"> & {
   state: string;
 
   /**
-   * The member lacks entries that were committed two to four election timeouts ago. Replicas of 0.1.0 never set it.
+   * The member lacks entries that were committed two to four election timeouts ago, or before the leader's term.
+   * Replicas of 0.1.0 never set it.
    *
    * @generated from field: bool lagging = 5;
    */
