@@ -94,11 +94,11 @@ export class Member {
       metrics,
     });
     this.reads = new LinearizableReads(limits, () => clock.nowMs(), metrics);
-    this.readiness = new Readiness({ clock, limits, reads: this.reads });
+    this.readiness = new Readiness({ clock, limits, reads: this.reads, electionTimeoutMs });
     this.watches = new WatchDesk({
       ...parts,
       machine: this.machine,
-      isLongCutOff: () => this.readiness.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs),
+      isLongCutOff: () => this.readiness.isLongCutOff,
       needsSnapshot: () => this.readiness.needsSnapshot,
       isDiskStalled: () => this.isDiskStalled,
     });

@@ -15,7 +15,12 @@ let readiness: Readiness;
 beforeEach(() => {
   clock = new ManualClock();
   reads = new LinearizableReads(limits, () => clock.nowMs());
-  readiness = new Readiness({ clock, limits, reads });
+  readiness = new Readiness({
+    clock,
+    limits,
+    reads,
+    electionTimeoutMs: leaderlessMs / limits.leaderlessTimeouts,
+  });
 });
 
 const ask = (): bigint[] => {
@@ -65,9 +70,25 @@ test("a member that hears its leader but can't send to it is not ready, as if it
   expect(readiness.problems(leaderlessMs)).toEqual(["has no connection to the peer port of the leader"]);
   readiness.leaderIs("unknown");
   expect(readiness.isCutOffFor(leaderlessMs), "losing that leader does not make it ready").toBe(true);
-  readiness.leaderIs("reachable");
+  await catchUp();
   expect(readiness.problems(leaderlessMs)).toEqual([]);
 });
+
+test.each([
+  [leaderlessMs - 1, []],
+  [leaderlessMs, ["has not caught up since it was cut off"]],
+])(
+  "a member that finds its leader after %i ms has the problems %j until it has caught up",
+  async (ms, problems) => {
+    await catchUp();
+    readiness.leaderIs("unknown");
+    await clock.advance(ms);
+    readiness.leaderIs("reachable");
+    expect(readiness.problems(leaderlessMs)).toEqual(problems);
+    await catchUp();
+    expect(readiness.problems(leaderlessMs)).toEqual([]);
+  },
+);
 
 test("a running member that is offered a snapshot is not ready until it has caught up again", async () => {
   await catchUp();
@@ -99,7 +120,7 @@ test("an election does not make a member unready, but three election timeouts wi
   expect(readiness.problems(0)).toEqual([noLeader]);
   await clock.advance(1);
   expect(readiness.problems(leaderlessMs)).toEqual([noLeader]);
-  readiness.leaderIs("reachable");
+  await catchUp();
   expect(readiness.problems(leaderlessMs)).toEqual([]);
   readiness.leaderIs("unknown");
   expect(readiness.problems(leaderlessMs), "each period without a leader starts again").toEqual([]);

@@ -6,16 +6,24 @@ interface ReadinessParts {
   readonly clock: Clock;
   readonly limits: RuntimeLimits;
   readonly reads: LinearizableReads;
+  readonly electionTimeoutMs: number;
 }
 
 /** On a link that works in one direction a member hears the heartbeats of its leader, but can't reach it. */
 export type LeaderContact = "unknown" | "unreachable" | "reachable";
 
+const behindProblems = {
+  start: "has not caught up since its start",
+  cut: "has not caught up since it was cut off",
+  snapshot: "is behind the leader, and catches up by a snapshot",
+};
+
 /** Whether a member serves linearizable requests, as far as it knows without asking others (C4). */
 export class Readiness {
   readonly #parts: ReadinessParts;
   #caughtUp: "no" | "asking" | "yes" = "no";
-  #needsSnapshot = false;
+  /** The last event after which the member had to catch up. */
+  #behindSince: keyof typeof behindProblems = "start";
   #leader: LeaderContact = "unknown";
   /** Undefined while this member leads, or can send to its leader. */
   #cutOffSinceMs: number | undefined;
@@ -31,20 +39,33 @@ export class Readiness {
 
   /** Whether the member was offered a snapshot, and has not caught up since. */
   get needsSnapshot(): boolean {
-    return this.#needsSnapshot;
+    return !this.isCaughtUp && this.#behindSince === "snapshot";
+  }
+
+  /** Whether the member has been cut off for so long that it is not ready. */
+  get isLongCutOff(): boolean {
+    const { limits, electionTimeoutMs } = this.#parts;
+    return this.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs);
   }
 
   /** The leader no longer has the entries that this member lacks. */
   snapshotOffered(): void {
-    this.#needsSnapshot = true;
+    this.#behindSince = "snapshot";
     this.#parts.reads.fellBehind();
     if (this.#caughtUp === "yes") this.#caughtUp = "no";
   }
 
   leaderIs(contact: LeaderContact): void {
     this.#leader = contact;
-    if (contact === "reachable") this.#cutOffSinceMs = undefined;
-    else this.#cutOffSinceMs ??= this.#parts.clock.nowMs();
+    if (contact !== "reachable") {
+      this.#cutOffSinceMs ??= this.#parts.clock.nowMs();
+      return;
+    }
+    if (this.isCaughtUp && this.isLongCutOff) {
+      this.#caughtUp = "no";
+      this.#behindSince = "cut";
+    }
+    this.#cutOffSinceMs = undefined;
   }
 
   /** A successful linearizable read shows that this member has caught up. Starts such a read until one succeeds. */
@@ -57,7 +78,6 @@ export class Readiness {
       .then(
         () => {
           this.#caughtUp = "yes";
-          this.#needsSnapshot = false;
         },
         () => {
           this.#caughtUp = "no";
@@ -78,8 +98,7 @@ export class Readiness {
       const hasLeader = this.#leader !== "unknown";
       problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }
-    if (this.#needsSnapshot) problems.push("is behind the leader, and catches up by a snapshot");
-    else if (!this.isCaughtUp) problems.push("has not caught up since its start");
+    if (!this.isCaughtUp) problems.push(behindProblems[this.#behindSince]);
     return problems;
   }
 }
