@@ -25,6 +25,16 @@ test("a lease whose request waited for longer than its TTL is renewed before a k
   expect(lease.signal.aborted).toBe(false);
 });
 
+test("a lease with the default TTL that is granted just before the default timeout needs no further answer", async () => {
+  const unary = async ({ name }: { name: string }) => {
+    if (name === "KeepAlive") throw new Error("too late");
+    vi.advanceTimersByTime(4_900);
+    return { lease: 1n, ttlMs: 10_000n };
+  };
+  const calls = { unary, limits: { timeoutMs: 5_000 }, closed: new AbortController().signal };
+  expect((await new Leases(calls as unknown as Calls).grant({})).remainingMs).toBe(5_100);
+});
+
 test("a lease that ended before its grant was answered is replaced by another", async () => {
   expect((await leases([1n]).grant({ ttlMs: 4_000 })).id).toBe(2n);
 });

@@ -92,8 +92,9 @@ export class Leases {
     const answer = await this.#calls.unary(LeaseService.method.grant, request, this.#options(options));
     const [id, grantedMs] = [answer.lease, Number(answer.ttlMs)];
     // The call may have waited for a leader for longer than the TTL. Then only a renewal tells how long the lease lives.
+    // With half of the TTL left, the usual renewal is early enough, and the caller need not wait for it.
     const passedMs = performance.now() - askedMs;
-    const isLate = passedMs > grantedMs / renewalsPerTtl;
+    const isLate = passedMs > grantedMs / 2;
     const leftMs = Math.max(1, (options.timeoutMs ?? this.#calls.limits.timeoutMs) - passedMs);
     const rest = { ...options, timeoutMs: leftMs };
     const endsMs = isLate ? await this.#renewFirst(id, rest) : askedMs + grantedMs;
