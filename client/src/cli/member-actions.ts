@@ -62,7 +62,12 @@ async function printList(context: CommandContext, list: MemberList): Promise<voi
 
 export async function listMembers(context: CommandContext, serializable: boolean): Promise<void> {
   const consistency = serializable ? "serializable" : "linearizable";
-  await printList(context, await context.withClient((client) => client.listMembers({ consistency })));
+  const list = await context.withClient((client) => client.listMembers({ consistency }));
+  if (list.members.length === 0) {
+    const message = `member ${idText(list.header.memberId)} is new, and has not received the list of members yet: name another member with --endpoints`;
+    throw new CliError(exitCodes.unavailable, message);
+  }
+  await printList(context, list);
 }
 
 export interface AddFlags {

@@ -106,6 +106,13 @@ test("add: learner, then voter after it has caught up; each change contains the 
   expect(list.members.at(-1)).toMatchObject({ id: "0000000000000004", name: "d", clientUrl: "http://d:1" });
 });
 
+test("member list fails at a new member that knows no members yet", async () => {
+  members = [];
+  const { code, stdout, stderr } = await rstore("member", "list", "--serializable");
+  expect({ code, stdout }).toEqual({ code: 6, stdout: "" });
+  expect(stderr).toContain("has not received the list of members yet");
+});
+
 test("a learner that lags is listed as lagging, and is promoted only when it keeps up", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   lagsForLists = 8;
