@@ -16,7 +16,7 @@ import { Leases } from "./leases.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
-import type { Connect } from "./transport.ts";
+import type { Connect, Send } from "./transport.ts";
 import type { AnswerHeader, CallOptions, ReadOptions } from "./types.ts";
 import { callUnary, isRepeatable, type UnaryOptions } from "./unary.ts";
 import { WriteSessions } from "./write-sessions.ts";
@@ -113,8 +113,8 @@ export class Calls {
   ): Promise<MessageShape<O>> {
     const timeoutMs = options.timeoutMs ?? this.limits.timeoutMs;
     const traits = { isRepeatable: isRepeatable(options), isSmall: options.mayBeLarge !== true };
-    const wait = (endpoint: Endpoint, answer: Promise<Uint8Array>): Promise<Uint8Array> =>
-      options.only === true ? answer : this.#slowRequests.wait(endpoint, answer, traits);
+    const wait = (endpoint: Endpoint, send: Send): Promise<Uint8Array> =>
+      options.only === true ? send() : this.#slowRequests.wait(endpoint, send, traits);
     const unary = { ...options, timeoutMs, wait, tracing: this.#tracingOf(options) };
     const response = await callUnary(this.endpoints, method, request, unary);
     this.heard();

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import * as net from "node:net";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { clientOf, ends, failure, replica } from "./testing/client-harness.ts";
@@ -36,6 +36,27 @@ test("a read without an answer opens a new connection", async () => {
   proxy.forget();
   expect((await client.get("a")).keyValue).toBeDefined();
   expect(proxy.connections).toBe(2);
+});
+
+test("a call reports the chunks of its response", async () => {
+  const fake = await replica();
+  await clientOf([fake]).put("a", "x".repeat(100_000));
+  const endpoints = new Endpoints([fake.url], connectWith());
+  ends.push(() => endpoints.close());
+  const onChunk = vi.fn();
+  await callUnary(
+    endpoints,
+    KvService.method.range,
+    { key: Buffer.from("a") },
+    {
+      write: false,
+      timeoutMs: 20_000,
+      pick: (nowMs) => endpoints.any(nowMs),
+      wait: (_, send) => send(onChunk),
+      header: ({ header }) => header,
+    },
+  );
+  expect(onChunk.mock.calls.length).toBeGreaterThan(1);
 });
 
 test("a connection that was idle for long is checked before a write uses it", async () => {

@@ -54,6 +54,7 @@ class FetchConnection implements ReplicaConnection, Channel {
       answer.status = response.status;
       answer.contentType = response.headers.get("content-type") ?? "";
       for await (const chunk of chunksOf(response)) {
+        options.onChunk?.();
         if (!answer.add(chunk)) throw tooLarge(this.#url);
       }
       return await new Promise((resolve, reject) => settle(answer, this.#url, resolve, reject));

@@ -19,6 +19,7 @@ import { decideRetry, endsSession, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
+import type { Send } from "./transport.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { WriteSessions } from "./write-sessions.ts";
 
@@ -177,16 +178,18 @@ export class Lane {
     let response: BatchResponse;
     try {
       const request = encode(BatchRequestSchema, body);
-      const answer = channel.call(batchPath, request, {
-        timeoutMs,
-        serverTimeoutMs: serverTimeoutMs(timeoutMs),
-        requestId,
-        traceParent: span?.traceParent,
-        canFailOver: endpoints.areSeveral,
-      });
+      const send: Send = (onChunk) =>
+        channel.call(batchPath, request, {
+          timeoutMs,
+          serverTimeoutMs: serverTimeoutMs(timeoutMs),
+          requestId,
+          traceParent: span?.traceParent,
+          canFailOver: endpoints.areSeveral,
+          onChunk,
+        });
       const isRepeatable = !write || batch.every((pending) => pending.write !== undefined);
       const isSmall = write && request.length <= smallMaxBytes;
-      const bytes = await slowRequests.wait(endpoint, answer, { isRepeatable, isSmall });
+      const bytes = await slowRequests.wait(endpoint, send, { isRepeatable, isSmall });
       response = decodeBatch(bytes, batch.length);
     } catch (cause) {
       const error = attemptErrorFrom(cause);

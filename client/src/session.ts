@@ -161,6 +161,7 @@ export class Session implements Channel {
             answer.contentType = fields["content-type"] ?? "";
           },
           data: (chunk) => {
+            options.onChunk?.();
             if (!answer.add(chunk)) this.#connection.giveUp(stream);
           },
           closed: ({ isWhole, mayBeSeen }) => {

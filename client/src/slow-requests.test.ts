@@ -1,12 +1,15 @@
-import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
-import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { ListMembersResponseSchema, MemberKind } from "@rstore/proto/rstore/v1/cluster";
+import { Outcome, Reason, ResponseHeaderSchema } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "./client.ts";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { SlowRequests } from "./slow-requests.ts";
+import { StoreClient } from "./store-client.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { type FakeHooks, type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
+import type { Channel, ReplicaConnection, RequestOptions } from "./transport.ts";
 
 const patient = { timeoutMs: 600_000, readAttemptTimeoutMs: 600_000 };
 const never = () => new Promise<never>(() => {});
@@ -77,7 +80,7 @@ test("many slow requests ask for the leader only four times a second", async () 
   const discover = vi.fn(async () => {});
   const requests = new SlowRequests(endpoints, discover);
   for (let request = 0; request < 50; request++) {
-    void requests.wait(endpoints.at(url), never(), { isRepeatable: true, isSmall: true });
+    void requests.wait(endpoints.at(url), never, { isRepeatable: true, isSmall: true });
     await vi.advanceTimersByTimeAsync(10);
   }
   discover.mockClear();
@@ -128,6 +131,38 @@ describe("a follower that got a request before the leader was connected", () => 
     const { client } = await slowFollower(2);
     expect((await client.range({ prefix: "a" })).count).toBe(7n);
   });
+});
+
+test.each<[string, (client: StoreClient) => Promise<unknown>]>([
+  ["a batch", (client) => client.get("a")],
+  ["a range", (client) => client.range({ prefix: "a" })],
+])("%s goes to a new leader only when its response has stopped arriving", async (_, read) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const [follower, leader] = ["http://follower:4001", "http://leader:4001"];
+  const sent: { readonly url: string; readonly options: RequestOptions }[] = [];
+  const client = new StoreClient({ endpoints: [follower], discover: false, ...patient }, (url) => {
+    const ready: Channel = {
+      call: async (path, _body, options) => {
+        if (path.endsWith("/ListMembers")) return listed;
+        sent.push({ url, options });
+        return never();
+      },
+    };
+    return { ready, open: async () => ready } as ReplicaConnection;
+  });
+  const header = create(ResponseHeaderSchema, { clusterId: 1n, term: 1n, leaderClientUrl: leader });
+  const listed = toBinary(ListMembersResponseSchema, create(ListMembersResponseSchema, { header }));
+  void read(client);
+  await vi.waitFor(() => expect(sent).toHaveLength(1));
+  client.calls.endpoints.observe(header);
+  for (let chunk = 0; chunk < 30; chunk++) {
+    sent[0]!.options.onChunk?.();
+    await vi.advanceTimersByTimeAsync(100);
+  }
+  expect(sent.map(({ url }) => url)).toEqual([follower]);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(sent.map(({ url }) => url)).toEqual([follower, leader]);
 });
 
 test("a read whose deadline passes at a former leader goes to another member", async () => {

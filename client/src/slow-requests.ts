@@ -1,6 +1,7 @@
 import { AttemptError } from "./attempt-error.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { askForLeader } from "./follow-successor.ts";
+import type { Send } from "./transport.ts";
 
 /** Less than the timeout for the renewal of the shortest lease. */
 const slowMs = 500;
@@ -9,7 +10,7 @@ export const smallMaxBytes = 16 * 1_024;
 
 export interface RequestTraits {
   readonly isRepeatable: boolean;
-  /** The size of the request and of its answer can't explain a delay. A copy would take half of a slow link. */
+  /** The request is small, and its response is expected to be. The copy of a large one would take half of a slow link. */
   readonly isSmall: boolean;
 }
 
@@ -32,21 +33,27 @@ export class SlowRequests {
   }
 
   /**
-   * Waits for the answer to a request. A request that may be repeated fails when the client learns of another leader. A
-   * small one also fails when the client has connected to the known leader.
+   * Sends a request and waits for its answer. A request that may be repeated fails when the client learns of another
+   * leader. A small one also fails when the client has connected to the known leader. No request fails while its
+   * response is arriving, because a second response would take half of a slow link.
    */
-  wait<T>(endpoint: Endpoint, answer: Promise<T>, { isRepeatable, isSmall }: RequestTraits): Promise<T> {
-    const { promise, resolve, reject } = Promise.withResolvers<T>();
+  wait(endpoint: Endpoint, send: Send, { isRepeatable, isSmall }: RequestTraits): Promise<Uint8Array> {
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const before = this.#endpoints.leaderUrl;
     // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
     const wasConnected = this.#endpoints.isLeaderConnected;
     let isWaiting = true;
+    let isArriving = false;
+    const answer = send(() => {
+      isArriving = true;
+    });
     const check = async (): Promise<void> => {
       await this.#share(endpoint);
       if (!isRepeatable || !isWaiting) return;
       const { leaderUrl } = this.#endpoints;
       const isNew = leaderUrl !== before || (isSmall && !wasConnected && this.#endpoints.isLeaderConnected);
-      if (!isNew || leaderUrl === endpoint.url) {
+      if (!isNew || leaderUrl === endpoint.url || isArriving) {
+        isArriving = false;
         // One question is not enough: a leader whose disk has stalled confirms reads until it hands over.
         timer = setTimeout(check, slowMs);
         return;

@@ -11,7 +11,12 @@ export interface RequestOptions {
   readonly authorization?: string;
   /** Whether the call goes on at another replica if this one has no leader. */
   readonly canFailOver?: boolean;
+  /** Called for each chunk of the response. */
+  readonly onChunk?: (() => void) | undefined;
 }
+
+/** Sends a prepared request, and returns its response. */
+export type Send = (onChunk?: RequestOptions["onChunk"]) => Promise<Uint8Array>;
 
 export interface StreamOptions extends Pick<RequestOptions, "canFailOver"> {
   readonly requestId: string;

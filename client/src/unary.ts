@@ -16,6 +16,7 @@ import { nextRequestId } from "./request-id.ts";
 import { decideRetry } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import type { CallSpan, ClientTracing, RequestSpan } from "./tracing/types.ts";
+import type { Send } from "./transport.ts";
 
 export interface UnaryOptions<O extends DescMessage> {
   readonly write: boolean;
@@ -28,8 +29,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly only?: boolean;
   /** This endpoint does not get the call when the chosen one connects slowly. */
   readonly except?: Endpoint;
-  /** Waits for the answer to an attempt, and may fail before its timeout. */
-  readonly wait?: (endpoint: Endpoint, answer: Promise<Uint8Array>) => Promise<Uint8Array>;
+  /** Sends an attempt and waits for its answer. It may fail before the timeout. */
+  readonly wait?: (endpoint: Endpoint, send: Send) => Promise<Uint8Array>;
   /** What to do if the outcome of a write is unknown. */
   readonly unknownAdvice?: string;
   readonly header: (response: MessageShape<O>) => ResponseHeader | undefined;
@@ -102,14 +103,16 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       const { tracing, span, requestId } = options;
       sent = span === undefined ? undefined : tracing?.request(path, endpoint.url, [span]);
       const timeoutMs = Math.max(1, deadlineMs - performance.now());
-      const answer = opened.channel.call(path, body, {
-        timeoutMs,
-        serverTimeoutMs: serverTimeoutMs(timeoutMs),
-        requestId,
-        traceParent: sent?.traceParent,
-        canFailOver: endpoints.areSeveral && options.only !== true,
-      });
-      return options.wait?.(endpoint, answer) ?? answer;
+      const send: Send = (onChunk) =>
+        opened.channel.call(path, body, {
+          timeoutMs,
+          serverTimeoutMs: serverTimeoutMs(timeoutMs),
+          requestId,
+          traceParent: sent?.traceParent,
+          canFailOver: endpoints.areSeveral && options.only !== true,
+          onChunk,
+        });
+      return options.wait?.(endpoint, send) ?? send();
     };
     try {
       const response = fromBinary(method.output, await unlessAborted(exchange(), options.signal));

@@ -197,14 +197,15 @@ export class WriteSessions {
     const { endpoint, channel } = await endpoints.open(endpoints.forLeader(performance.now()), timeoutMs);
     const body = toBinary(OpenSessionRequestSchema, create(OpenSessionRequestSchema));
     try {
-      const answer = channel.call(openPath, body, {
-        timeoutMs,
-        serverTimeoutMs: serverTimeoutMs(timeoutMs),
-        requestId: nextRequestId(),
-        traceParent: undefined,
-        canFailOver: endpoints.areSeveral,
-      });
-      const bytes = await this.#slowRequests.wait(endpoint, answer, { isRepeatable: true, isSmall: true });
+      const send = (): Promise<Uint8Array> =>
+        channel.call(openPath, body, {
+          timeoutMs,
+          serverTimeoutMs: serverTimeoutMs(timeoutMs),
+          requestId: nextRequestId(),
+          traceParent: undefined,
+          canFailOver: endpoints.areSeveral,
+        });
+      const bytes = await this.#slowRequests.wait(endpoint, send, { isRepeatable: true, isSmall: true });
       const response = fromBinary(OpenSessionResponseSchema, bytes);
       endpoints.succeeded(endpoint);
       endpoints.observe(response.header);
