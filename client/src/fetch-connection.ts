@@ -66,7 +66,7 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    const signal = AbortSignal.any([options.signal, this.#closing.signal]);
+    const signal = AbortSignal.any([options.signal, this.#closing.signal, pageHidden(options.signal)]);
     const { requestId, authorization, canFailOver } = options;
     const headers = {
       "x-request-id": requestId,
@@ -140,6 +140,17 @@ class FetchConnection implements ReplicaConnection, Channel {
       cause,
     });
   }
+}
+
+/**
+ * Aborted when the user leaves the page, unless `ended` was aborted before. The browser may keep the page for its back
+ * button, and a stream of that page would keep one of the six connections that all pages share.
+ */
+function pageHidden(ended: AbortSignal): AbortSignal {
+  const hidden = new AbortController();
+  const page: Partial<EventTarget> = globalThis as object;
+  page.addEventListener?.("pagehide", () => hidden.abort(), { signal: ended });
+  return hidden.signal;
 }
 
 async function* chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void, undefined> {
