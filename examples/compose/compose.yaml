@@ -59,7 +59,8 @@ services:
     entrypoint: [sh, -ec]
     command:
       - |
-        if [ "$$(rstore status --only | grep -c uninitialized)" = 3 ]; then
+        # For empty replicas, status prints advice that this script follows by itself.
+        if [ "$$(rstore status --only 2>/dev/null | grep -c uninitialized)" = 3 ]; then
           rstore bootstrap --peer-url http://r1:4101
         fi
         rstore health
