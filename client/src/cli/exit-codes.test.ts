@@ -23,6 +23,12 @@ it("a revision that is not reached is not reported as a missing majority", () =>
   expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer"))).toMatch(/a majority/);
 });
 
+it("a timeout after a refused connection is not reported as a missing majority", () => {
+  const message =
+    "no answer within 2000 ms; the previous attempt failed: this port requires TLS: use an https URL";
+  expect(adviceFrom(new RstoreError("deadline-exceeded", message))).toMatch(/change the URL/);
+});
+
 it("a member that catches up is not reported as a missing majority", () => {
   const behind = new RstoreError("deadline-exceeded", "ask another one", { facts: { subject: "lag" } });
   expect(adviceFrom(behind)).toBeUndefined();

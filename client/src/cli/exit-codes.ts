@@ -86,8 +86,14 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
 function connectionAdvice(error: RstoreError): string {
   const fault = connectionFault(error);
   if (fault !== undefined) return adviceByFault[fault];
-  // A server that refuses a connection sends its reason only as text.
-  const { message } = error;
+  return (
+    refusalAdvice(error) ??
+    "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`."
+  );
+}
+
+/** A server that refuses a connection sends its reason only as text. */
+function refusalAdvice({ message }: RstoreError): string | undefined {
   if (message.includes("certificate of the caller")) {
     return "give a certificate that the replica accepts by --cert-file and --key-file: see docs/guide/tls.md.";
   }
@@ -98,7 +104,7 @@ function connectionAdvice(error: RstoreError): string {
   if (/Protocol error|answered HTTP/.test(message)) {
     return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
   }
-  return "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`.";
+  return undefined;
 }
 
 /** Advice for the user, where the message itself contains none. */
@@ -111,7 +117,7 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";
       }
-      return error.facts.subject === "lag" ? undefined : majorityAdvice;
+      return error.facts.subject === "lag" ? undefined : (refusalAdvice(error) ?? majorityAdvice);
     case "no-leader":
     case "no-quorum":
       return majorityAdvice;
