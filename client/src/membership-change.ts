@@ -151,7 +151,7 @@ async function waitCaughtUp(client: Client, ids: ReadonlySet<bigint>, options: C
       if (caughtUp(list, ids, index)) return;
     }
     if (performance.now() >= deadlineMs) {
-      const message = `the learner has not caught up within ${Math.round(options.timeoutMs / 1_000)} s: check its log, then promote it or remove it`;
+      const message = `the learners have not caught up within ${Math.round(options.timeoutMs / 1_000)} s. They stay members without a vote, and the voters are unchanged: check \`rstore member list\` and their logs, then run the command again or remove them`;
       throw new RstoreError("learner-not-ready", message);
     }
     await pause(pollIntervalMs, options.signal);

@@ -121,6 +121,14 @@ test("a learner that lags is listed as lagging, and is promoted only when it kee
   expect(lagsForLists).toBeLessThan(0);
 });
 
+test("add that ends before the learner has caught up says that it stays, and how to go on", async () => {
+  lagsForLists = Number.POSITIVE_INFINITY;
+  const added = await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c", "--wait", "1ms");
+  expect(added.code).toBe(4);
+  expect(added.stderr).toMatch(/stay members without a vote.*run the command again/);
+  expect(shapes()).toEqual([["a:voter", "b:voter", "c:voter", "d:learner"]]);
+});
+
 test("add can be repeated: after an interrupted addition the learner is only promoted", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
