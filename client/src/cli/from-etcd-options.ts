@@ -38,7 +38,7 @@ export function addFromEtcdOptions(command: Command): Command {
         .implies({ follow: true }),
     )
     .option("--delete-extra", "delete keys in rstore that the etcd does not have")
-    .option("--overwrite", "replace keys that differ in rstore by those of the etcd")
+    .option("--overwrite", "write although rstore has keys already, and undo what programs changed there")
     .option("--etcd-cacert <file>", "CA certificates that verify the etcd")
     .option("--etcd-cert <file>", "client certificate for the etcd")
     .option("--etcd-key <file>", "private key of the client certificate")

@@ -59,7 +59,7 @@ describe("keys with a lease in rstore", () => {
   });
 
   test("are deleted with --delete-extra", async () => {
-    expect(await run("--delete-extra")).toMatchObject({ code: 0 });
+    expect(await run("--delete-extra", "--overwrite")).toMatchObject({ code: 0 });
     expect(await contents()).toEqual({ a: "1" });
   });
 });
@@ -75,10 +75,10 @@ describe("a repeated import", () => {
     ["a new value", "b", () => clientOf([to]).put("b", "new")],
     ["a new lease", "b", () => clientOf([to]).put("b", "old", { lease: 8n })],
     ["a delete", "b", () => clientOf([to]).delete("b")],
+    ["a delete of the last key", "c", () => clientOf([to]).delete("c")],
     ["a new key with a copied lease", "d", () => clientOf([to]).put("d", "new", { lease: 7n })],
   ])("undoes %s in rstore only with --overwrite", async (_, key, change) => {
     await change();
-    from.put("z", "old");
     const before = await contents();
     const stderr = expect.stringMatching(`differ in the key "${key}"\\. Nothing was written.*--overwrite`);
     for (const flags of [[], ["--dry-run"], ["--follow"]]) {
@@ -86,7 +86,7 @@ describe("a repeated import", () => {
     }
     expect(await contents()).toEqual(before);
     expect(await run("--overwrite")).toMatchObject({ code: 0 });
-    expect(await contents()).toEqual({ a: "old", b: "old", c: "old", z: "old" });
+    expect(await contents()).toEqual({ a: "old", b: "old", c: "old" });
   });
 
   test("names both flags at once if it needs both, and replaces no value with --delete-extra", async () => {
@@ -97,11 +97,23 @@ describe("a repeated import", () => {
     expect(await contents()).toEqual({ a: "old", b: "new", c: "old" });
   });
 
-  test("needs no flag for keys that an interrupted copy did not reach", async () => {
+  test("brings back a deleted key with a lease only with --overwrite", async () => {
+    fakeLeases();
+    from.put("b", "old", 7n);
     await clientOf([to]).delete("b");
-    await clientOf([to]).delete("c");
-    expect(await run()).toMatchObject({ code: 0 });
-    expect(await contents()).toEqual({ a: "old", b: "old", c: "old" });
+    expect(await run()).toMatchObject({ code: 2, stderr: expect.stringContaining('the key "b"') });
+  });
+
+  test("changes the order in the queue of a lock only with --overwrite", async () => {
+    fakeLeases();
+    from.leases.add(8n);
+    for (const lease of [7n, 8n]) from.put(`lock/${lease}`, "", lease);
+    for (const lease of [8n, 7n]) await clientOf([to]).put(`lock/${lease}`, "", { lease });
+    expect(await run()).toMatchObject({ code: 2, stderr: expect.stringContaining('the key "lock/8"') });
+  });
+
+  test("needs no flag if both sides are the same, and does not advise --overwrite", async () => {
+    expect(await run()).toMatchObject({ code: 0, stdout: expect.not.stringContaining("--overwrite") });
   });
 });
 

@@ -22,7 +22,7 @@ export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
   /** Ends when rstore has this revision of etcd. */
   readonly untilRevision: bigint | undefined;
   readonly deleteExtra: boolean;
-  /** Also replaces keys that programs may have changed in rstore before the import. */
+  /** Writes although rstore has keys already, which programs may have changed. */
   readonly overwrite: boolean;
   readonly dryRun: boolean;
 }
@@ -32,7 +32,9 @@ const patienceMs = 60_000;
 /** A pass is repeated if etcd compacts its revision meanwhile. */
 const passesMax = 10;
 const stoppedAdvice =
-  "the import has stopped: if no program writes to rstore yet, run it again. It writes only what differs";
+  "the import has stopped: if no program writes to rstore yet, run it again with --overwrite. It writes only what differs";
+const followAdvice =
+  "if programs have written to etcd since this import began, or still do, run it again with --follow. Otherwise ";
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -142,7 +144,7 @@ class EtcdImport {
       await leases.renewAll();
       if (leases.takeLost()) {
         const message =
-          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again";
+          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again with --overwrite";
         throw new CliError(exitCodes.error, message);
       }
       await leases.revokeEnded();
@@ -322,7 +324,7 @@ class EtcdImport {
       .finally(() => bar.clear());
     this.#total.keys = keys;
     if (different.count > 0) {
-      const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again`;
+      const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again with --overwrite`;
       throw new CliError(exitCodes.error, message);
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
@@ -338,7 +340,7 @@ class EtcdImport {
   async #checkProgramsStopped(revision: bigint): Promise<void> {
     const changed = await this.#parts.mirror.changedAfter(revision);
     if (changed.count === 0) return;
-    const message = `a program still writes to etcd: rstore lacks the changes of ${keysText(changed)} after revision ${revision}. Stop the program, and run the import again before any program writes to rstore`;
+    const message = `a program still writes to etcd: rstore lacks the changes of ${keysText(changed)} after revision ${revision}. Stop the program, and run the import again with --overwrite before any program writes to rstore`;
     throw new CliError(exitCodes.error, message);
   }
 
@@ -349,9 +351,7 @@ class EtcdImport {
     await context.print({ revision, ...this.#total }, () =>
       [
         `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
-        options.follow
-          ? `Next: start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`
-          : "Next: before any program writes to rstore, run the import again with --follow --overwrite. It copies all changes until you switch the programs over.",
+        `Next: ${options.follow ? "" : followAdvice}start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`,
         ...(leaseMs === undefined
           ? []
           : [
@@ -367,7 +367,7 @@ function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
 }
 
 function conflictsRefusal(keys: KeyList, options: FromEtcdOptions): string {
-  return `etcd and rstore differ in ${keysText(keys)}. Nothing was written, because rstore may have the newer data. If programs write to rstore already, ${selectionText(options)} that they don't use. If none does, as after an interrupted import, add --overwrite`;
+  return `etcd and rstore differ in ${keysText(keys)}. Nothing was written, because rstore may have the newer data. If programs write to rstore already, ${selectionText(options)} that they don't use. If none does, as after an interrupted import, add --overwrite for this run`;
 }
 
 function extraRefusal(keys: KeyList, options: FromEtcdOptions): string {

@@ -134,34 +134,20 @@ export class Mirror {
   }
 
   /**
-   * Finds keys whose state in rstore a copy would undo, except the extra keys of `check`. Nothing tells whether a program
-   * has changed such a key in rstore, or in etcd after an earlier import.
+   * Finds keys that an import would change, except those that `deleteExtra` decides on. Nothing tells whether a program has
+   * changed such a key in rstore, or in etcd after an earlier import.
    */
   async conflicts(revision: bigint): Promise<KeyList> {
     const { destination, deleteExtra } = this.#options;
-    const found = new KeyList();
+    const [found, queues] = [new KeyList(), new QueueOrder()];
     const hasEnded = this.#endedLeases();
-    // An earlier import has reached this key, at this revision of etcd or a later one.
-    let lastKey: Uint8Array | undefined;
-    let copiedRevision = 0n;
     for await (const sides of this.#sides(revision, {})) {
       const { key, left, right } = sides;
-      if (right === undefined) continue;
-      if (left === undefined) {
-        if (!deleteExtra && right.lease !== undefined && !(await hasEnded(right)))
-          found.add(destination, key);
-      } else if (isSame(sides)) {
-        lastKey = key;
-        if (left.modRevision > copiedRevision) copiedRevision = left.modRevision;
-      } else found.add(destination, key);
+      if (isSame(sides)) queues.add(left!, right!.createRevision);
+      else if (left === undefined && (deleteExtra || right?.lease === undefined)) continue;
+      else if (await differs(sides, hasEnded)) found.add(destination, key);
     }
-    if (lastKey === undefined) return found;
-    for await (const { key, left, right } of this.#sides(revision, { keysOnly: true })) {
-      if (Buffer.compare(key, lastKey) > 0) break;
-      // A missing key with a lease may have expired.
-      const wasDeleted = right === undefined && left?.lease === 0n && left.createRevision <= copiedRevision;
-      if (wasDeleted) found.add(destination, key);
-    }
+    for (const { key } of queues.misplaced()) found.add(destination, key);
     return found;
   }
 
@@ -212,7 +198,7 @@ export class Mirror {
       if (isSame(sides)) {
         keys++;
         queues.add(left!, right!.createRevision);
-      } else if ((left !== undefined && right !== undefined) || !(await hasEnded(left ?? right))) {
+      } else if (await differs(sides, hasEnded)) {
         if (left !== undefined) keys++;
         different.add(destination, key);
       } else if (left === undefined) kept.add(destination, key);
@@ -354,4 +340,9 @@ function stateOf(found: KeyValue | undefined): KeyState {
 function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
   if (left === undefined || right === undefined) return false;
   return left.lease === (right.lease ?? 0n) && Buffer.compare(left.value, right.value) === 0;
+}
+
+/** Whether two sides that are not the same count as a difference. A key of one side does not if etcd lacks its lease. */
+async function differs({ left, right }: KeySides, hasEnded: HasEnded): Promise<boolean> {
+  return (left !== undefined && right !== undefined) || !(await hasEnded(left ?? right));
 }
