@@ -306,6 +306,7 @@ export class Lane {
     const decision = decideRetry({
       write,
       error,
+      previous: pending.failure,
       once: pending.write !== undefined,
       doubtful: pending.doubtful,
       renumbered,
@@ -314,7 +315,7 @@ export class Lane {
       remainingMs: pending.deadlineMs - nowMs,
       random: Math.random(),
     });
-    pending.problem = error.message;
+    pending.failure = error;
     if (write && !renumbered && error.applied === "maybe") pending.doubtful = true;
     if (decision.type === "fail") pending.reject(decision.error);
     else setTimeout(() => this.#enqueue(pending), decision.afterMs);
@@ -346,7 +347,8 @@ export class Lane {
   #expireIfDue(pending: PendingOperation): void {
     if (pending.settled || pending.deadlineMs > performance.now()) return;
     const elapsed = Math.round(performance.now() - pending.beganMs);
-    const before = pending.problem === undefined ? "" : `; the previous attempt failed: ${pending.problem}`;
+    const before =
+      pending.failure === undefined ? "" : `; the previous attempt failed: ${pending.failure.message}`;
     pending.reject(this.#unanswered(pending, "deadline-exceeded", `no answer within ${elapsed} ms${before}`));
   }
 }

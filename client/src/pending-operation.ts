@@ -1,4 +1,5 @@
 import type { Operation, OperationResult } from "@rstore/proto/rstore/v1/kv";
+import type { AttemptError } from "./attempt-error.ts";
 import type { RstoreError } from "./errors.ts";
 import { operationMaxBytes } from "./operations.ts";
 import type { CallSpan } from "./tracing/types.ts";
@@ -27,7 +28,7 @@ export class PendingOperation {
   /** The number of attempts that ended without an answer in time. */
   timeouts = 0;
   /** The error of the previous attempt. */
-  problem: string | undefined;
+  failure: AttemptError | undefined;
   sent = false;
   /** An earlier attempt may have been applied. */
   doubtful = false;

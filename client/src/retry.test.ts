@@ -13,6 +13,16 @@ test("an election is a temporary failure; a failed compare is not", () => {
   expect(passes({ reason: "compare-failed", facts: {} })).toBe(false);
 });
 
+test("a timeout of the last attempt does not hide why the connection failed before", () => {
+  const previous = new AttemptError("unavailable", "use an https URL", { applied: "no" });
+  const error = new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
+  const times = { attempts: 3, elapsedMs: 2_000, remainingMs: 0, random: 0.5 };
+  const message = expect.stringContaining("no answer; the previous attempt failed: use an https URL");
+  expect(decideRetry({ write: true, error, previous, ...times })).toMatchObject({
+    error: { message, outcome: "unknown" },
+  });
+});
+
 describe("what is tried again", () => {
   test("never a write that may have been applied, whatever the reason (D9)", () => {
     for (const reason of reasons) {

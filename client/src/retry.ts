@@ -66,6 +66,8 @@ export type RetryDecision =
 export interface Attempt {
   readonly write: boolean;
   readonly error: AttemptError;
+  /** The error of the previous attempt. */
+  readonly previous?: AttemptError | undefined;
   /** The write has a sequence number in a session, so it is applied only once, however often it is sent. */
   readonly once?: boolean;
   /** An earlier attempt of the write may have been applied. */
@@ -116,7 +118,7 @@ export function backoffMs(attempts: number, random: number): number {
 }
 
 function finalError(attempt: Attempt): RstoreError {
-  const { error, attempts, elapsedMs, renumbered = false, unknownAdvice = writeAdvice } = attempt;
+  const { error, previous, attempts, elapsedMs, renumbered = false, unknownAdvice = writeAdvice } = attempt;
   // Changes that are retried like reads, such as new leases, can have an unknown outcome, too.
   const saysUnknown = error.reason === "outcome-unknown";
   const unknown = saysUnknown || mayBeApplied(attempt);
@@ -128,7 +130,10 @@ function finalError(attempt: Attempt): RstoreError {
   const message = renumbered
     ? "the client's session has ended, and the write was not applied"
     : error.message;
-  return new RstoreError(error.reason, `${message}${advice}${tries}`, {
+  // The last attempt may have had too little time to fail in the same way.
+  const hidesCause = error.reason === "deadline-exceeded" && previous?.reason === "unavailable";
+  const before = hidesCause ? `; the previous attempt failed: ${previous.message}` : "";
+  return new RstoreError(error.reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
     facts: error.facts,
     cause: error,

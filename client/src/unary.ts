@@ -88,6 +88,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const deadlineMs = beganMs + options.timeoutMs;
   const isAllowed = (other: Endpoint): boolean => options.only !== true && other !== options.except;
   let doubtful = false;
+  let previous: AttemptError | undefined;
   /** Why a member was not ready for a read. It says more than a timeout of the next attempt there. */
   let refusal: { readonly endpoint: Endpoint | undefined; readonly error: AttemptError } | undefined;
   for (let attempts = 1; ; attempts++) {
@@ -137,12 +138,14 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         doubtful,
         unknownAdvice: options.unknownAdvice,
         error: refusal?.error ?? error,
+        previous,
         attempts,
         elapsedMs: failedMs - beganMs,
         remainingMs: deadlineMs - failedMs,
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;
+      previous = error;
       doubtful ||= error.applied === "maybe";
       await new Promise((resolve) => setTimeout(resolve, decision.afterMs));
     }
