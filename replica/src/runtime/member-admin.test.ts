@@ -11,7 +11,11 @@ function leaderThatApplied(appliedIndex: bigint, removed: ReadonlyMap<bigint, bi
     isLeader: true,
     onLoop: async (task: () => unknown) => task(),
     machine: { appliedIndex, applier: { members: { removedIndex: (id: bigint) => removed.get(id) } } },
-    node: { configuration: { index: 20n, configuration: EMPTY_CONFIGURATION } },
+    node: {
+      configuration: { index: 20n, configuration: EMPTY_CONFIGURATION },
+      status: () => ({ commit: 20n }),
+    },
+    awaitReplication: async () => {},
     clusterVersion: { askNewcomers: async () => {} },
   } as unknown as Member;
 }
@@ -47,28 +51,44 @@ describe("a membership change", () => {
   });
 });
 
-describe.each(["needsSnapshot", "lagging"])("while members catch up (%s)", (sign) => {
+describe.each([{ needsSnapshot: true }, { match: 19n }])("while members catch up (%o)", (sign) => {
   /** A leader with the voters 1, 2 and 3 and the learner 4. Its core accepts every change. */
-  function leaderWith(behind: readonly bigint[]): Member {
+  function leaderWith(behind: readonly bigint[], behindAfterWait = behind): Member {
     const ids = [1n, 2n, 3n, 4n];
-    const configuration = { ...EMPTY_CONFIGURATION, voters: [1n, 2n, 3n], learners: [4n] };
-    const members = ids.map((id) => ({
-      id,
-      recentActive: true,
-      [sign]: behind.includes(id),
-    }));
+    const configuration = {
+      index: 20n,
+      configuration: { ...EMPTY_CONFIGURATION, voters: [1n, 2n, 3n], learners: [4n] },
+    };
+    const statusWith = (late: readonly bigint[], commit: bigint) => {
+      const members = ids.map((id) => ({
+        id,
+        recentActive: true,
+        match: 20n,
+        ...(late.includes(id) && sign),
+      }));
+      return { lastIndex: commit, commit, configuration, members };
+    };
+    let status = statusWith(behind, 20n);
     return {
       ...leaderThatApplied(20n, new Map()),
       records: ids.map((id) => ({ ...change.target[0], id, joinedIndex: 1n })),
-      node: {
-        configuration: { index: 20n, configuration },
-        status: () => ({ lastIndex: 20n, members }),
-        proposeConfiguration: () => ({ ok: true, index: 21n }),
-      },
+      node: { configuration, status: () => status, proposeConfiguration: () => ({ ok: true, index: 21n }) },
       clusterVersion: { askNewcomers: async () => {}, inForce: 1 },
+      awaitReplication: async (isMet: () => boolean) => {
+        if (!isMet()) status = statusWith(behindAfterWait, 30n);
+      },
       awaitChange: () => Promise.reject({ reason: "proposed" }),
     } as unknown as Member;
   }
+
+  function changeTo(voters: readonly bigint[], leader: Member): Promise<unknown> {
+    const target = voters.map((id) => ({ ...change.target[0]!, id, kind: "voter" as const }));
+    return changeMembership(leader, { ...change, target }, { deadlineMs: 1000 });
+  }
+
+  it("a change waits for a member that it needs, but not for entries that are committed meanwhile", async () => {
+    await expect(changeTo([1n, 3n], leaderWith([3n], []))).rejects.toMatchObject({ reason: "proposed" });
+  });
 
   it.each([
     ["a learner that catches up gets no vote", [4n], [1n, 2n, 3n, 4n], "learner-not-ready"],
@@ -77,9 +97,7 @@ describe.each(["needsSnapshot", "lagging"])("while members catch up (%s)", (sign
     ["a voter can be replaced if the others have a majority", [3n], [1n, 3n, 4n], "proposed"],
     ["a learner can be removed", [3n, 4n], [1n, 2n, 3n], "proposed"],
   ])("%s", async (_, behind, voters, reason) => {
-    const target = voters.map((id) => ({ ...change.target[0]!, id, kind: "voter" as const }));
-    const changed = changeMembership(leaderWith(behind), { ...change, target }, { deadlineMs: 1000 });
-    await expect(changed).rejects.toMatchObject({ reason });
+    await expect(changeTo(voters, leaderWith(behind))).rejects.toMatchObject({ reason });
   });
 });
 

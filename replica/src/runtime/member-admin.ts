@@ -6,7 +6,7 @@ import type { TransferRefusal } from "../raft/transfer.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
-import { changeRefusalError, memberKind, recordsForTarget, refuseWhileCatchingUp } from "./membership.ts";
+import { catchUpRefusal, changeRefusalError, memberKind, recordsForTarget } from "./membership.ts";
 import {
   type CallOptions,
   type Invitation,
@@ -56,16 +56,20 @@ export async function changeMembership(
 ): Promise<{ configurationIndex: bigint }> {
   const { target } = change;
   if (member.isLeader) await member.clusterVersion.askNewcomers(newcomersOf(member, target));
+  const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
+  const { commit } = member.node.status();
+  const lagRefusal = (): ReplicaError | undefined => catchUpRefusal(member.node.status(), voters, commit);
+  await member.awaitReplication(() => lagRefusal() === undefined, options.deadlineMs);
   const index = await member.onLoop(() => {
     if (!member.isLeader) throw member.notLeaderError();
     refuseUntilApplied(member);
     refuseRemoved(member, target);
     for (const { memberId } of newcomersOf(member, target)) member.clusterVersion.refuseNewcomer(memberId);
     const current = member.node.configuration.configuration;
-    const { lastIndex, members } = member.node.status();
+    const { lastIndex } = member.node.status();
     const records = recordsForTarget(member.records, current, target, lastIndex + 1n);
-    const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
-    refuseWhileCatchingUp(members, current, voters);
+    const refusal = lagRefusal();
+    if (refusal !== undefined) throw refusal;
     const invitations = change.invitations ?? decodeInvitations(current.context);
     if (invitations.length > 0) member.clusterVersion.expect(TRANSACTIONS_VERSION, "an invitation");
     const result = member.node.proposeConfiguration(change.expectedIndex, {

@@ -16,6 +16,8 @@ export class MemberWaiters {
   readonly idle: Waiters<undefined>;
   readonly revision: Waiters<bigint>;
   readonly change: Waiters<bigint>;
+  /** Waits until the given condition on the logs of the members holds. */
+  readonly replication = new Waiters<() => boolean>((isMet) => isMet());
   readonly #all: readonly Pick<Waiters<unknown>, "size" | "check" | "close">[];
 
   constructor({ leader, isIdle, revision, isSettled }: MemberConditions) {
@@ -25,7 +27,7 @@ export class MemberWaiters {
     this.idle = new Waiters(isIdle);
     this.revision = new Waiters((wanted) => revision() >= wanted);
     this.change = new Waiters(isSettled);
-    this.#all = [this.leader, this.idle, this.revision, this.change];
+    this.#all = [this.leader, this.idle, this.revision, this.change, this.replication];
   }
 
   get anyWaits(): boolean {

@@ -277,6 +277,15 @@ export class Member {
     return this.#wait(this.#waiters.change, index, deadlineMs);
   }
 
+  /** Waits for a condition on the logs of the members, as long as a healthy member may need to catch up. */
+  async awaitReplication(isMet: () => boolean, deadlineMs: number): Promise<void> {
+    const { clock, config, limits } = this.#parts;
+    const nowMs = clock.nowMs();
+    // The other half of the caller's time is for the change, or for the refusal to reach it.
+    const waitMs = Math.min(limits.catchUpTimeouts * config.electionTimeoutMs, (deadlineMs - nowMs) / 2);
+    await this.#wait(this.#waiters.replication, isMet, nowMs + waitMs);
+  }
+
   /** Whether this member leads, as far as is known here, before the deadline. NO_MEMBER stands for any member. */
   awaitLeader(id: MemberId, deadlineMs: number): Promise<boolean> {
     return this.#wait(this.#waiters.leader, id, deadlineMs);

@@ -1,6 +1,6 @@
 import { formatId } from "@rstore/proto/words/ids";
 import { membersOf } from "../raft/confchange/configuration.ts";
-import type { MemberStatus } from "../raft/status.ts";
+import type { Status } from "../raft/status.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
 import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
@@ -81,24 +81,28 @@ function refuseUnreachable(record: MemberRecord, before: MemberRecord | undefine
 /**
  * A member that catches up answers heartbeats, and may lack only a few entries, so the core counts it as live. But it
  * acknowledges no new entry until it has the older ones. No write is committed while a majority needs it.
+ * @param commit the commit index when the change was requested
  */
-export function refuseWhileCatchingUp(
-  progress: readonly Pick<MemberStatus, "id" | "lagging" | "needsSnapshot" | "recentActive">[],
-  current: Pick<Configuration, "voters">,
+export function catchUpRefusal(
+  { members, configuration }: Pick<Status, "members" | "configuration">,
   voters: readonly MemberId[],
-): void {
-  const promoted = voters.filter((id) => !current.voters.includes(id));
-  if (promoted.length === 0 && voters.length === current.voters.length) return;
-  const live = progress.filter(({ id, recentActive }) => recentActive && voters.includes(id));
-  const behind = live.filter(({ lagging, needsSnapshot }) => lagging || needsSnapshot).map(({ id }) => id);
+  commit: bigint,
+): ReplicaError | undefined {
+  const current = configuration.configuration.voters;
+  const promoted = voters.filter((id) => !current.includes(id));
+  if (promoted.length === 0 && voters.length === current.length) return undefined;
+  const live = members.filter(({ id, recentActive }) => recentActive && voters.includes(id));
+  const behind = live
+    .filter(({ match, needsSnapshot }) => match < commit || needsSnapshot)
+    .map(({ id }) => id);
   const learner = behind.find((id) => promoted.includes(id));
   if (learner !== undefined) {
     const message = `member ${formatId(learner)} cannot vote yet: it is behind the leader; wait until it has caught up`;
-    throw new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
+    return new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
   }
-  if (behind.length === 0 || live.length - behind.length > voters.length / 2) return;
+  if (behind.length === 0 || live.length - behind.length > voters.length / 2) return undefined;
   const message = `the change needs members that lack committed entries: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
-  throw new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
+  return new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
 }
 
 export function noLeaderError(): ReplicaError {
