@@ -236,6 +236,20 @@ it("says after a minute why a running pod fails to write the first backup", asyn
   ]);
 });
 
+it("says after a minute that the pod of a new backup runs and does not answer, but waits for a pod that starts", async () => {
+  const container = (state: object) => ({ containerStatuses: [{ name: "backup", state }] });
+  await runPod(container({ waiting: { reason: "ContainerCreating" } }));
+  const { memory } = await keep({ backup }, 0);
+  expect((await keep({ backup }, 100, memory)).findings).toEqual([]);
+  const ref = { apiVersion: "v1", kind: "Pod", namespace: "shop", name: "demo-backup-x" };
+  await client.mergePatch(ref, { status: container({ running: {} }) });
+  await keep({ backup }, 200, memory);
+  expect((await keep({ backup }, 259, memory)).findings).toEqual([]);
+  expect((await keep({ backup }, 260, memory)).findings[0]?.message).toBe(
+    "there is no backup yet: its pod runs, but does not answer: see `kubectl logs --namespace shop deploy/demo-backup`",
+  );
+});
+
 it("says at once why the pod of a new backup does not start", async () => {
   await runPod({ podIP: undefined, containerStatuses: [{ name: "backup", state: { waiting: {} } }] });
   await client.create({

@@ -47,7 +47,7 @@ export interface BackupMemory {
   failure?: string | undefined;
   /** Since when there has been a `failure` without a break. */
   failingSinceMs?: number | undefined;
-  /** Since when the pod has reported a problem without a break. */
+  /** Since when the running pod has reported a problem, or has not answered, without a break. */
   problemSinceMs?: number | undefined;
 }
 
@@ -184,6 +184,7 @@ function refOf(store: Store, { apiVersion = "", kind = "" }: KubernetesObject) {
 async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
   const { client, store, nowMs } = parts;
   const known = memory.ip === undefined ? undefined : await askBackup(memory.ip);
+  let isRunning = false;
   if (known?.newestTime === undefined && known?.problem === undefined) {
     const labelSelector = Object.entries(backupLabels(store))
       .map(([key, value]) => `${key}=${value}`)
@@ -195,6 +196,7 @@ async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
     );
     const pods = items.filter(({ metadata }) => !metadata?.deletionTimestamp);
     memory.ip = pods.find(({ status }) => status?.podIP)?.status?.podIP;
+    isRunning = pods.some((pod) => replicaStatus(pod)?.state?.running !== undefined);
     const failures = await Promise.all(pods.map((pod) => failureOf(parts, pod)));
     memory.failure = memory.refusal ?? failures.find((failure) => failure !== undefined);
   } else {
@@ -203,9 +205,16 @@ async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
   const report = known ?? (memory.ip === undefined ? undefined : await askBackup(memory.ip));
   const isFailing = report === undefined && memory.failure !== undefined;
   memory.failingSinceMs = isFailing ? (memory.failingSinceMs ?? nowMs) : undefined;
-  const problem = memory.failure ?? "its pod does not answer";
+  // The pod answers only after it has listed the backups, which may hang.
+  const isSilent = report === undefined && isRunning;
+  const problem = memory.failure ?? (isSilent ? explainSilence(store) : "its pod does not answer");
   memory.report = report === undefined ? { ...memory.report, problem } : report;
-  memory.problemSinceMs = report?.problem === undefined ? undefined : (memory.problemSinceMs ?? nowMs);
+  const hasProblem = isSilent || report?.problem !== undefined;
+  memory.problemSinceMs = hasProblem ? (memory.problemSinceMs ?? nowMs) : undefined;
+}
+
+function explainSilence(store: Store): string {
+  return `its pod runs, but does not answer: see \`kubectl logs --namespace ${store.namespace} deploy/${names.backup(store)}\``;
 }
 
 async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undefined> {
