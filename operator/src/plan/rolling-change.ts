@@ -116,15 +116,20 @@ export function planRollingChange(goal: Goal): Outcome {
     };
   }
   if (weak.length > 0) {
-    const until = weak.every((index) => isLiveButSilent(view, index))
-      ? "the operator can reach"
-      : "every member is ready and has caught up:";
-    const message = `the rolling change waits until ${until} ${describeSlots(view, weak)}`;
+    const message = `the rolling change waits until ${describeAwaited(view, weak)} ${describeSlots(view, weak)}`;
     return { findings: [progress("RollingWaits", message)] };
   }
   const steps = maybeSetTemplate(view, "a rolling change begins");
   const message = `processes are being replaced one at a time; left: slots ${due.join(", ") || "none"}`;
   return { steps, proposal: proposeNext(goal, due), findings: [progress("Rolling", message)] };
+}
+
+function describeAwaited(view: View, weak: readonly number[]): string {
+  if (weak.every((index) => isLiveButSilent(view, index))) return "the operator can reach";
+  if (weak.every((index) => view.slot(index)?.claim?.deleting === true)) {
+    return "the members on deleted volumes are replaced:";
+  }
+  return "every member is ready and has caught up:";
 }
 
 function isLiveButSilent(view: View, index: number): boolean {

@@ -82,7 +82,7 @@ const progressing = {
   },
   RollingWaits: {
     meaning:
-      "The rolling change waits until the named slots are ready, have caught up and answer the operator. If no leader is known, it goes on after five minutes.",
+      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. If no leader is known, it goes on after five minutes.",
     action:
       "Find out why the slots are not ready. If the new template can't start, correct it or set it back.",
   },

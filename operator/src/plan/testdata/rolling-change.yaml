@@ -510,7 +510,7 @@ given:
   slots: [ { says: member a }, { says: member b, claim: deleting } ]
 steps: []
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
+  Progressing: "True RollingWaits: the rolling change waits until the members on deleted volumes are replaced: slot 1"
   Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "the only voter is not restarted while its volume is being deleted"
@@ -520,7 +520,7 @@ given:
   slots: [ { says: member a, claim: deleting } ]
 steps: []
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 0"
+  Progressing: "True RollingWaits: the rolling change waits until the members on deleted volumes are replaced: slot 0"
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "a member that is not ready is not restarted while its volume is being deleted"
@@ -530,7 +530,7 @@ given:
   slots: [ { says: member a, hash: h2 }, { says: member b, hash: h1, ready: false, claim: deleting } ]
 steps: []
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
+  Progressing: "True RollingWaits: the rolling change waits until the members on deleted volumes are replaced: slot 1"
   Degraded: "True QuorumAtRisk: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
 title: "a member whose volume is being deleted is replaced when the others have its data"
@@ -541,7 +541,7 @@ given:
 steps:
   - "transferLeadership b # another member has to lead: the volume of slot 0 was deleted while in use: restart on a new volume"
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 0"
+  Progressing: "True RollingWaits: the rolling change waits until the members on deleted volumes are replaced: slot 0"
   Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
 ---
 title: "a crashed voter keeps its process while its volume is being deleted and the others are no majority"
@@ -568,7 +568,7 @@ steps:
   - "restartSlot 2 pod-2 delete # the process has an old template and serves nothing"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the rolling change waits until every member is ready and has caught up: slot 2 (CrashLoop)"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the rolling change waits until the members on deleted volumes are replaced: slot 2 (CrashLoop)"
   Degraded: "True PodCrashLoop: the process of slot 2 is not running: CrashLoop"
 ---
 title: "pods of the new template are refused: the missing process is created from the corrected template"
@@ -647,7 +647,7 @@ steps:
   - "startSlot 1 # the slot needs a replica"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1; replicas are being started; the process of slot 1 is starting"
+  Progressing: "True RollingWaits: the rolling change waits until the members on deleted volumes are replaced: slot 1; replicas are being started; the process of slot 1 is starting"
   Degraded: "True MembersNotReady: not alive or not caught up: store-1"
 ---
 title: "a process that is being replaced is part of the rolling change"
