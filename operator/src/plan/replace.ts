@@ -133,6 +133,11 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   if (view.input.now < wakeAt) {
     return { findings: [trouble("Replacing", `${problem}: its member is replaced shortly`)], wakeAt };
   }
+  const awaited = view.voters.find(({ id }) => isRenewing(view, id));
+  if (awaited !== undefined && view.live.has(voter.id)) {
+    const message = `${problem}: its member is replaced when ${describeSlot(view.slotOf(awaited.id))} has a live voter again`;
+    return { findings: [trouble("Replacing", message)] };
+  }
   const reason = `${problem}: restart on a new volume`;
   if (view.configuration?.leader === voter.id && !isHandoverGivenUp(view)) {
     return proposeOrExplain(moveLeadership(view, voters, `another member has to lead: ${reason}`), reason);
@@ -142,6 +147,18 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   const step: Step = { kind: "restartSlot", slot: slot.index, replicaUid: uid, how, reason };
   const latch = { kind: "Restart", reason, slot: slot.index, uid } as const;
   return proposeOrExplain({ latch, steps: [step] }, reason);
+}
+
+/**
+ * Whether the voter is down, and its process restarts or a successor catches up in its slot. Live voters are not ended
+ * meanwhile: that would leave a store of five or more with a bare majority.
+ */
+function isRenewing(view: View, id: MemberId): boolean {
+  const slot = view.slot(view.slotOf(id) ?? -1);
+  if (slot === undefined || view.live.has(id) || slot.index >= view.input.spec.replicas) return false;
+  const reported = reportedId(slot);
+  if (reported !== undefined) return reported !== id || slot.replica?.deleting === true;
+  return slot.claim?.isUnbound === true || isStarting(view, slot);
 }
 
 /**

@@ -653,7 +653,7 @@ title: "leadership moves to a live member"
 given:
   configuration: { voters: a b c d e, leader: c, dead: a }
   slots:
-    - { says: silent 20 }
+    - { says: silent 100 }
     - { says: member b }
     - { says: member c, claim: none }
     - { says: member d }
@@ -662,8 +662,8 @@ steps:
   - "transferLeadership b # another member has to lead: the volume of slot 2 was deleted while in use: restart on a new volume"
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
-  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume; the process of slot 0 runs, but does not answer"
-  Degraded: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
+  Degraded: "True MemberUnreachable: slot 0 does not answer. If its disk is lost, the member is replaced after 600 s; the volume of slot 2 was deleted while in use: restart on a new volume"
 ---
 title: "a restart comes before a scale-in: the budget rises after the restart, which it would forbid"
 given:
@@ -884,3 +884,89 @@ steps:
 conditions:
   Progressing: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
   Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the volume of slot 1 was deleted while in use: restart on a new volume; the volume of slot 2 was deleted while in use: restart on a new volume"
+---
+title: "of five voters, a second one on a deleted claim is not ended while the first one starts on its new volume"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 2, replica: Starting }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again; the process of slot 1 is starting"
+  Degraded: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, a second one on a deleted claim is not ended while the first one waits for its new volume"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 2, replica: Unschedulable, claim: unbound }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True PodUnschedulable: the process of slot 1 is not running: Unschedulable; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, a second one on a deleted claim is not ended before the successor of the first one votes"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: blank x }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps:
+  - "setBudget 3 of 0 2 3 4 # evictions must leave 3 of the voters in slots 0, 2, 3, 4"
+  - "changeMembership @10 voters a b c d e learners x # add learners: x (slot 1)"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True ChangingMembers: add learners: x (slot 1)"
+  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, one on a deleted claim is replaced while the node of another one is unreachable"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 100, node: unreachable 100 }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps:
+  - "latch Restart slot 2 pod-2 @10 # the volume of slot 2 was deleted while in use: restart on a new volume"
+  - "restartSlot 2 pod-2 evict # the volume of slot 2 was deleted while in use: restart on a new volume"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
+  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service; the volume of slot 2 was deleted while in use: restart on a new volume"
+---
+title: "of five voters, one on a deleted claim that is not live is replaced while another one starts"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b c, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 2, replica: Starting }
+    - { says: member c, claim: deleting, ready: false }
+    - { says: member d }
+    - { says: member e }
+steps:
+  - "latch Restart slot 2 pod-2 @10 # the volume of slot 2 was deleted while in use: restart on a new volume"
+  - "restartSlot 2 pod-2 delete # the volume of slot 2 was deleted while in use: restart on a new volume"
+conditions:
+  Available: "True Serving: 3 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume; the process of slot 1 is starting"
+  Degraded: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
