@@ -43,6 +43,7 @@ export async function observe(parts: ObserveParts): Promise<Observation> {
   const asked = await askAll(replicas, tls);
   const configuration = await observeConfiguration([...asked.values()], slotOfName);
   forgetHandedOver(parts.handovers, configuration?.leader);
+  forgetOthers(parts);
   const removed = [...parts.removed].map(([id, index]) => ({ id, index }));
   const input: PlanInput = {
     now: nowMs,
@@ -120,7 +121,7 @@ function reportAt(
 ): Report {
   const process = replicas.process(index);
   return reportOf(outages, {
-    uid: process?.uid ?? `slot ${index}`,
+    uid: outageKey(replicas, index),
     observed: asked,
     damage: process?.damage,
     unreadySince: asked?.ready === true ? undefined : 0,
@@ -138,4 +139,14 @@ function isReady(metricsUrl: string): Promise<boolean> {
     request.on("timeout", () => request.destroy());
     request.on("error", () => resolve(false));
   });
+}
+
+function outageKey(replicas: ReplicaSet, index: number): string {
+  return replicas.process(index)?.uid ?? `slot ${index}`;
+}
+
+/** Forgets processes that are gone. The silence of a slot begins again with each process. */
+function forgetOthers({ replicas, outages }: ObserveParts): void {
+  const known = new Set(replicas.slots().map((index) => outageKey(replicas, index)));
+  for (const key of outages.keys()) if (!known.has(key)) outages.delete(key);
 }

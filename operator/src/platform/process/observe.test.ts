@@ -1,0 +1,15 @@
+import { expect, it } from "vitest";
+import { specSchema } from "../../api/v1alpha1/spec-schema.ts";
+import { type ObserveParts, observe } from "./observe.ts";
+
+it("the silence of a slot begins again after each of its processes", async () => {
+  const resource = { metadata: { generation: 1 }, spec: specSchema.parse({}), status: {} };
+  const kept = { resource, outages: new Map(), removed: new Map(), handovers: [] };
+  const reportAt = async (nowMs: number, process?: object) => {
+    const replicas = { slots: () => [0], claim: () => "claim-0", process: () => process };
+    return (await observe({ ...kept, replicas, nowMs } as unknown as ObserveParts)).input.slots[0]?.report;
+  };
+  await reportAt(1000);
+  await reportAt(2000, { uid: "process-1" });
+  expect(await reportAt(60_000)).toEqual({ kind: "silent", since: 60_000 });
+});
