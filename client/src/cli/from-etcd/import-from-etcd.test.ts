@@ -343,6 +343,15 @@ test("an import continues with the next key when rstore compacts the revision th
   expect(await run("--prefix", "app/", "--overwrite")).toMatchObject({ code: 0, stderr });
 });
 
+test("an import that ends at --until-revision says that etcd may have later writes", async () => {
+  from.put("a", "1");
+  from.onWatch = async () => void from.put("a", "2");
+  const stdout = expect.stringMatching(
+    /Next: if programs have written.*--follow instead of --until-revision/,
+  );
+  expect(await run("--until-revision", "3")).toMatchObject({ code: 0, stdout });
+});
+
 test("a dry run names a key that is empty without its prefix", async () => {
   from.put("app/", "1");
   const stderr = expect.stringMatching(/the key "app\/".*--dest-prefix/);

@@ -33,8 +33,6 @@ const patienceMs = 60_000;
 const passesMax = 10;
 const stoppedAdvice =
   "the import has stopped: if no program writes to rstore yet, run it again with --overwrite. It writes only what differs";
-const followAdvice =
-  "if programs have written to etcd since this import began, or still do, run it again with --follow. Otherwise ";
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -351,7 +349,7 @@ class EtcdImport {
     await context.print({ revision, ...this.#total }, () =>
       [
         `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
-        `Next: ${options.follow ? "" : followAdvice}start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`,
+        `Next: ${this.#isSignalled ? "" : followAdvice(options)}start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`,
         ...(leaseMs === undefined
           ? []
           : [
@@ -364,6 +362,12 @@ class EtcdImport {
 
 function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
   return Buffer.compare(prefix, destination) !== 0;
+}
+
+/** For an import that has not checked that the programs of etcd are stopped. */
+function followAdvice({ untilRevision }: FromEtcdOptions): string {
+  const flag = untilRevision === undefined ? "--follow" : "--follow instead of --until-revision";
+  return `if programs have written to etcd after this revision, or still do, run the import again with ${flag}, and add the flags that it asks for. Otherwise `;
 }
 
 function conflictsRefusal(keys: KeyList, options: FromEtcdOptions): string {
