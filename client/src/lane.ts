@@ -15,7 +15,7 @@ import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry, endsSession, writeAdvice } from "./retry.ts";
+import { decideRetry, endsSession, previousFailureText, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
@@ -306,7 +306,7 @@ export class Lane {
     const decision = decideRetry({
       write,
       error,
-      previous: pending.failure,
+      previous: pending.previous,
       once: pending.write !== undefined,
       doubtful: pending.doubtful,
       renumbered,
@@ -315,7 +315,7 @@ export class Lane {
       remainingMs: pending.deadlineMs - nowMs,
       random: Math.random(),
     });
-    pending.failure = error;
+    pending.previous = error;
     if (write && !renumbered && error.applied === "maybe") pending.doubtful = true;
     if (decision.type === "fail") pending.reject(decision.error);
     else setTimeout(() => this.#enqueue(pending), decision.afterMs);
@@ -347,9 +347,8 @@ export class Lane {
   #expireIfDue(pending: PendingOperation): void {
     if (pending.settled || pending.deadlineMs > performance.now()) return;
     const elapsed = Math.round(performance.now() - pending.beganMs);
-    const before =
-      pending.failure === undefined ? "" : `; the previous attempt failed: ${pending.failure.message}`;
-    pending.reject(this.#unanswered(pending, "deadline-exceeded", `no answer within ${elapsed} ms${before}`));
+    const message = `no answer within ${elapsed} ms${previousFailureText(pending.previous)}`;
+    pending.reject(this.#unanswered(pending, "deadline-exceeded", message, pending.previous));
   }
 }
 

@@ -28,7 +28,7 @@ export class PendingOperation {
   /** The number of attempts that ended without an answer in time. */
   timeouts = 0;
   /** The error of the previous attempt. */
-  failure: AttemptError | undefined;
+  previous: AttemptError | undefined;
   sent = false;
   /** An earlier attempt may have been applied. */
   doubtful = false;

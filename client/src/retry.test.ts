@@ -19,7 +19,7 @@ test("a timeout of the last attempt does not hide why the connection failed befo
   const times = { attempts: 3, elapsedMs: 2_000, remainingMs: 0, random: 0.5 };
   const message = expect.stringContaining("no answer; the previous attempt failed: use an https URL");
   expect(decideRetry({ write: true, error, previous, ...times })).toMatchObject({
-    error: { message, outcome: "unknown" },
+    error: { message, outcome: "unknown", cause: previous },
   });
 });
 

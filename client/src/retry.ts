@@ -132,10 +132,15 @@ function finalError(attempt: Attempt): RstoreError {
     : error.message;
   // The last attempt may have had too little time to fail in the same way.
   const hidesCause = error.reason === "deadline-exceeded" && previous?.reason === "unavailable";
-  const before = hidesCause ? `; the previous attempt failed: ${previous.message}` : "";
+  const before = hidesCause ? previousFailureText(previous) : "";
   return new RstoreError(error.reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
     facts: error.facts,
-    cause: error,
+    cause: hidesCause ? previous : error,
   });
+}
+
+/** Continues the message of a timeout. */
+export function previousFailureText(previous: AttemptError | undefined): string {
+  return previous === undefined ? "" : `; the previous attempt failed: ${previous.message}`;
 }

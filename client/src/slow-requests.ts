@@ -10,7 +10,7 @@ export const smallMaxBytes = 16 * 1_024;
 
 export interface RequestTraits {
   readonly isRepeatable: boolean;
-  /** The request is small, and its response is expected to be. The copy of a large one would take half of a slow link. */
+  /** The request and its expected response are small. Repeating a large one would take half of a slow link. */
   readonly isSmall: boolean;
 }
 

@@ -52,7 +52,8 @@ test.skipIf(announced("missing" in etcd ? etcd.missing : !hasEtcdctl && missingP
     const server = await EtcdServer.start(program);
     onTestFinished(() => server.stop());
     const api = new EtcdApi(server.url);
-    await api.put("greeting", "hello");
+    await api.put("greeting", "from etcd");
+    await shell("rstore del greeting");
     const here = (command: string) => command.replaceAll("etcd.example:2379", new URL(server.url).host);
     const [check, follow] = commands.filter((command) => command.startsWith("rstore import --from-etcd"));
     expect((await shell(here(check!))).stdout).toBe("can import 1 key\n");

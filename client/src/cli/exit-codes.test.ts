@@ -27,6 +27,8 @@ it("a timeout after a refused connection is not reported as a missing majority",
   const message =
     "no answer within 2000 ms; the previous attempt failed: this port requires TLS: use an https URL";
   expect(adviceFrom(new RstoreError("deadline-exceeded", message))).toMatch(/change the URL/);
+  const cause = Object.assign(new Error("expired"), { code: "CERT_HAS_EXPIRED" });
+  expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer", { cause }))).toMatch(/new certificate/);
 });
 
 it("a member that catches up is not reported as a missing majority", () => {

@@ -83,13 +83,12 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
   "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
 };
 
-function connectionAdvice(error: RstoreError): string {
+const noReplicaAdvice =
+  "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`.";
+
+function connectionAdvice(error: RstoreError): string | undefined {
   const fault = connectionFault(error);
-  if (fault !== undefined) return adviceByFault[fault];
-  return (
-    refusalAdvice(error) ??
-    "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`."
-  );
+  return fault === undefined ? refusalAdvice(error) : adviceByFault[fault];
 }
 
 /** A server that refuses a connection sends its reason only as text. */
@@ -112,12 +111,12 @@ export function adviceFrom(error: unknown): string | undefined {
   if (!(error instanceof RstoreError)) return undefined;
   switch (error.reason) {
     case "unavailable":
-      return connectionAdvice(error);
+      return connectionAdvice(error) ?? noReplicaAdvice;
     case "deadline-exceeded":
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";
       }
-      return error.facts.subject === "lag" ? undefined : (refusalAdvice(error) ?? majorityAdvice);
+      return error.facts.subject === "lag" ? undefined : (connectionAdvice(error) ?? majorityAdvice);
     case "no-leader":
     case "no-quorum":
       return majorityAdvice;

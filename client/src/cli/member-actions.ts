@@ -64,8 +64,9 @@ export async function listMembers(context: CommandContext, serializable: boolean
   const consistency = serializable ? "serializable" : "linearizable";
   const list = await context.withClient((client) => client.listMembers({ consistency }));
   if (list.members.length === 0) {
-    const message = `member ${idText(list.header.memberId)} is new, and has not received the list of members yet: name another member with --endpoints`;
-    throw new CliError(exitCodes.unavailable, message);
+    context.progress(
+      `member ${idText(list.header.memberId)} is new, and has not received the list of members yet: name only other members with --endpoints`,
+    );
   }
   await printList(context, list);
 }

@@ -106,10 +106,10 @@ test("add: learner, then voter after it has caught up; each change contains the 
   expect(list.members.at(-1)).toMatchObject({ id: "0000000000000004", name: "d", clientUrl: "http://d:1" });
 });
 
-test("member list fails at a new member that knows no members yet", async () => {
+test("member list says why a new member lists no members", async () => {
   members = [];
-  const { code, stdout, stderr } = await rstore("member", "list", "--serializable");
-  expect({ code, stdout }).toEqual({ code: 6, stdout: "" });
+  const { code, stderr } = await rstore("member", "list", "--serializable");
+  expect(code).toBe(0);
   expect(stderr).toContain("has not received the list of members yet");
 });
 

@@ -133,7 +133,7 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   if (view.input.now < wakeAt) {
     return { findings: [trouble("Replacing", `${problem}: its member is replaced shortly`)], wakeAt };
   }
-  const awaited = view.voters.find(({ id }) => isRenewing(view, id));
+  const awaited = view.voters.find(({ id }) => isBeingReplaced(view, id));
   if (awaited !== undefined && view.live.has(voter.id)) {
     const message = `${problem}: its member is replaced when ${describeSlot(view.slotOf(awaited.id))} has a live voter again`;
     return { findings: [trouble("Replacing", message)] };
@@ -153,7 +153,7 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
  * Whether the voter is down, and its process restarts or a successor catches up in its slot. Live voters are not ended
  * meanwhile: that would leave a store of five or more with a bare majority.
  */
-function isRenewing(view: View, id: MemberId): boolean {
+function isBeingReplaced(view: View, id: MemberId): boolean {
   const slot = view.slot(view.slotOf(id) ?? -1);
   if (slot === undefined || view.live.has(id) || slot.index >= view.input.spec.replicas) return false;
   const reported = reportedId(slot);

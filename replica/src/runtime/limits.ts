@@ -28,7 +28,7 @@ export const limits = {
   callersMax: 16,
   /** Deadline of the read by which a member checks whether it has caught up. */
   catchUpAskMs: 1000,
-  /** A change of the voters waits this many election timeouts for the members that it needs to have the committed log. */
+  /** Election timeouts that a change of the voters waits for its majority to catch up. */
   catchUpTimeouts: 2,
   /** The newest cluster version follows soon after the last older replica has left. Writes that need it wait for it. */
   clusterVersionWaitMs: 2000,

@@ -177,7 +177,7 @@ class EtcdImport {
         }
         if (count === passesMax) {
           const advice =
-            "stop the programs that write to etcd or let it keep a longer history, and run the import again";
+            "stop the programs that write to etcd or let it keep a longer history, and run the import again with the flags that it asks for";
           throw new CliError(exitCodes.error, `${message} before it was read: ${advice}`, { cause: error });
         }
         revision = await this.#newest();
@@ -346,10 +346,13 @@ class EtcdImport {
     const { context, options, leases } = this.#parts;
     const leaseMs = leases.ttlLeastMs;
     const { keys } = this.#total;
+    const switchAdvice = `start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`;
     await context.print({ revision, ...this.#total }, () =>
       [
         `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
-        `Next: ${this.#isSignalled ? "" : followAdvice(options)}start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`,
+        this.#isSignalled
+          ? `Next: ${switchAdvice}`
+          : `Next: ${followAdvice(options)} Otherwise ${switchAdvice}`,
         ...(leaseMs === undefined
           ? []
           : [
@@ -367,7 +370,7 @@ function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
 /** For an import that has not checked that the programs of etcd are stopped. */
 function followAdvice({ untilRevision }: FromEtcdOptions): string {
   const flag = untilRevision === undefined ? "--follow" : "--follow instead of --until-revision";
-  return `if programs have written to etcd after this revision, or still do, run the import again with ${flag}, and add the flags that it asks for. Otherwise `;
+  return `if programs have written to etcd after this revision, or still do, run the import again with ${flag}, and add the flags that it asks for.`;
 }
 
 function conflictsRefusal(keys: KeyList, options: FromEtcdOptions): string {

@@ -134,8 +134,8 @@ export class Mirror {
   }
 
   /**
-   * Finds keys that an import would change, except those that `deleteExtra` decides on. Nothing tells whether a program has
-   * changed such a key in rstore, or in etcd after an earlier import.
+   * Finds keys that an import would change, except those that `deleteExtra` decides on. It is unknown which
+   * side is newer.
    */
   async conflicts(revision: bigint): Promise<KeyList> {
     const { destination, deleteExtra } = this.#options;
@@ -342,7 +342,7 @@ function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
   return left.lease === (right.lease ?? 0n) && Buffer.compare(left.value, right.value) === 0;
 }
 
-/** Whether two sides that are not the same count as a difference. A key of one side does not if etcd lacks its lease. */
+/** For two sides that are not the same. A key that only one side has is ignored if its lease has ended in etcd. */
 async function differs({ left, right }: KeySides, hasEnded: HasEnded): Promise<boolean> {
   return (left !== undefined && right !== undefined) || !(await hasEnded(left ?? right));
 }

@@ -305,7 +305,7 @@ const degraded = {
     meaning:
       "A step waits because too few of the other members are alive and caught up, or because their volumes were deleted. The message names it.",
     action:
-      "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first. If all volumes of a larger store were deleted, raise it by one.",
+      "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first. If the volumes of all live voters were deleted, set the size that the message names.",
   },
   ScaleInWaits: {
     meaning:

@@ -43,7 +43,7 @@ export async function observe(parts: ObserveParts): Promise<Observation> {
   const asked = await askAll(replicas, tls);
   const configuration = await observeConfiguration([...asked.values()], slotOfName);
   forgetHandedOver(parts.handovers, configuration?.leader);
-  forgetOthers(parts);
+  forgetEndedProcesses(parts);
   const removed = [...parts.removed].map(([id, index]) => ({ id, index }));
   const input: PlanInput = {
     now: nowMs,
@@ -145,8 +145,8 @@ function outageKey(replicas: ReplicaSet, index: number): string {
   return replicas.process(index)?.uid ?? `slot ${index}`;
 }
 
-/** Forgets processes that are gone. The silence of a slot begins again with each process. */
-function forgetOthers({ replicas, outages }: ObserveParts): void {
+/** The silence of a slot begins again with each process. */
+function forgetEndedProcesses({ replicas, outages }: ObserveParts): void {
   const known = new Set(replicas.slots().map((index) => outageKey(replicas, index)));
   for (const key of outages.keys()) if (!known.has(key)) outages.delete(key);
 }
