@@ -158,7 +158,10 @@ function isBeingReplaced(view: View, id: MemberId): boolean {
   if (slot === undefined || view.live.has(id) || slot.index >= view.input.spec.replicas) return false;
   const reported = reportedId(slot);
   if (reported !== undefined) return reported !== id || slot.replica?.deleting === true;
-  return slot.claim?.isUnbound === true || isStarting(view, slot);
+  const waiting = slot.replica?.waiting;
+  // What keeps this process from starting, such as a lack of room, may keep the next one from starting, too.
+  const isHeld = isNodeThere(slot) && waiting !== undefined && waiting !== "CrashLoop";
+  return isHeld || slot.claim?.isUnbound === true || isStarting(view, slot);
 }
 
 /**

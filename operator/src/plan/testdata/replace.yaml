@@ -917,6 +917,38 @@ conditions:
   Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
   Degraded: "True PodUnschedulable: the process of slot 1 is not running: Unschedulable; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
 ---
+title: "of five voters, a second one on a deleted claim is not ended while the first one has its new volume and no node"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 100, replica: Unschedulable }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True PodUnschedulable: the process of slot 1 is not running: Unschedulable; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, a second one on a deleted claim is not ended while the first one can't pull its image"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 100, replica: ImagePull }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True PodImagePull: the process of slot 1 is not running: ImagePull; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
 title: "of five voters, a second one on a deleted claim is not ended before the successor of the first one votes"
 given:
   spec: { replicas: 5 }
@@ -952,6 +984,24 @@ conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
   Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service; the volume of slot 2 was deleted while in use: restart on a new volume"
+---
+title: "of five voters, one on a deleted claim is replaced while another one crashes"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, dead: b, leader: a }
+  slots:
+    - { says: member a }
+    - { says: silent 100, replica: CrashLoop }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps:
+  - "latch Restart slot 2 pod-2 @10 # the volume of slot 2 was deleted while in use: restart on a new volume"
+  - "restartSlot 2 pod-2 evict # the volume of slot 2 was deleted while in use: restart on a new volume"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
+  Degraded: "True PodCrashLoop: the process of slot 1 is not running: CrashLoop; the volume of slot 2 was deleted while in use: restart on a new volume"
 ---
 title: "of five voters, one on a deleted claim that is not live is replaced while another one starts"
 given:
