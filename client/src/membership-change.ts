@@ -15,6 +15,7 @@ import {
   withChange,
   withLearners,
 } from "./membership-target.ts";
+import { passes } from "./retry.ts";
 import type { MemberList, TlsOptions } from "./types.ts";
 
 export interface ChangeOptions {
@@ -129,9 +130,7 @@ function mayPass(error: unknown): error is RstoreError {
   if (!(error instanceof RstoreError)) return false;
   if (error.outcome === "unknown") return true;
   return (
-    error.reason === "not-leader" ||
-    error.reason === "no-leader" ||
-    error.reason === "unavailable" ||
+    passes(error) ||
     error.reason === "learner-not-ready" ||
     error.reason === "change-in-progress" ||
     error.reason === "configuration-mismatch"

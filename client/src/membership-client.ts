@@ -67,7 +67,10 @@ export class MembershipClient {
     await this.#call(MembershipService.method.bootstrap, { clusterId, memberId }, options, false);
   }
 
-  /** Only the leader accepts it. Returns the index of the configuration then in force. */
+  /**
+   * Only the leader accepts it. It is not retried, because another member may lead by then. Returns the index of the
+   * configuration then in force.
+   */
   async changeMembership(
     expectedConfigurationIndex: bigint,
     target: readonly TargetMember[],
@@ -80,7 +83,7 @@ export class MembershipClient {
     const answer = await this.#call(
       MembershipService.method.changeMembership,
       { expectedConfigurationIndex, members },
-      { timeoutMs: changeTimeoutMs, ...options },
+      { timeoutMs: changeTimeoutMs, ...options, isRetried: false },
       true,
     );
     return answer.configurationIndex;
@@ -129,7 +132,7 @@ export class MembershipClient {
   #call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: CallOptions,
+    options: CallOptions & { readonly isRetried?: boolean },
     write: boolean,
   ): Promise<MessageShape<O>> {
     return callUnary(this.#endpoints, method, request, {

@@ -22,6 +22,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly write: boolean;
   /** The write may be sent again, because a second application changes nothing. */
   readonly isIdempotent?: boolean;
+  /** False if the caller retries by itself. */
+  readonly isRetried?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   readonly pick: (nowMs: number) => Endpoint;
@@ -141,7 +143,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         previous,
         attempts,
         elapsedMs: failedMs - beganMs,
-        remainingMs: deadlineMs - failedMs,
+        remainingMs: options.isRetried === false ? 0 : deadlineMs - failedMs,
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;

@@ -278,6 +278,21 @@ test("a second run of a change that is still in progress has an unknown outcome,
   expect((await rstore("member", "remove", "b", "--wait", "1ms")).code).toBe(4);
 });
 
+test.each(["NOT_LEADER", "SHUTTING_DOWN"] as const)(
+  "a change goes to the next leader after the refusal %s",
+  async (reason) => {
+    newcomer.hooks.membership!.changeMembership = leader.hooks.membership!.changeMembership!;
+    let refusals = 0;
+    leader.hooks.membership!.changeMembership = () => {
+      refusals++;
+      members[0] = voter(1n, "a", newcomer.url);
+      throw wireError(Reason[reason], Outcome.NOT_APPLIED);
+    };
+    expect((await rstore("member", "remove", "c")).code).toBe(0);
+    expect(refusals).toBe(1);
+  },
+);
+
 test("a change that the leader refuses as unsafe ends with its reason", async () => {
   leader.hooks.membership!.changeMembership = () => {
     throw wireError(Reason.QUORUM_AT_RISK, Outcome.NOT_APPLIED);
