@@ -71,7 +71,7 @@ It also accepts the output of \`rstore range -o json\`, of \`etcdctl get "" --pr
 applies to the prefixes.
 
 With --from-etcd it writes the keys that differ from the etcd, and compares both at the end. It never writes to the etcd.
-If rstore has keys already, it writes only with --overwrite.
+If rstore has keys under the prefix already, writing needs --overwrite, and deleting needs --delete-extra.
 ${example(
   "rstore import keys.jsonl",
   "kubectl exec -i example-0 -- rstore import < keys.jsonl",

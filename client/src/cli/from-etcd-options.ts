@@ -1,4 +1,4 @@
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { revisionFrom } from "./arguments.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodes } from "./exit-codes.ts";
@@ -24,6 +24,13 @@ const needEtcd = {
   overwrite: "--overwrite",
 };
 
+/** etcd would read its newest revision for 0. */
+function etcdRevisionFrom(text: string): bigint {
+  const revision = revisionFrom(text);
+  if (revision === 0n) throw new InvalidArgumentError("Give a revision above 0.");
+  return revision;
+}
+
 export function addFromEtcdOptions(command: Command): Command {
   return command
     .addOption(
@@ -34,7 +41,7 @@ export function addFromEtcdOptions(command: Command): Command {
     .option("--follow", "then copy all changes of the etcd until Ctrl-C")
     .addOption(
       new Option("--until-revision <n>", "follow until rstore has this revision of the etcd")
-        .argParser(revisionFrom)
+        .argParser(etcdRevisionFrom)
         .implies({ follow: true }),
     )
     .option("--delete-extra", "delete keys in rstore that the etcd does not have")

@@ -132,7 +132,8 @@ function replaceDisk({ index: slot, claim, replica, ...rest }: Slot, reason: str
 /** Explains why there is no plan yet. */
 function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outcome {
   if (view.input.spec.recover === undefined || awaited.length + disks.length === 0) {
-    const advice = "Restore the original volumes, or delete the resource and its claims to start again";
+    const advice =
+      "Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again";
     return { findings: [majorityLost(`${what}. ${advice}`)] };
   }
   // The disk of such a member ends with its process, and may be the last copy of the data.

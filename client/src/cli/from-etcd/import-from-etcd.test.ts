@@ -343,6 +343,12 @@ test("an import continues with the next key when rstore compacts the revision th
   expect(await run("--prefix", "app/", "--overwrite")).toMatchObject({ code: 0, stderr });
 });
 
+test("--until-revision 0 is refused, because etcd would read its newest revision", async () => {
+  from.put("a", "1");
+  const stderr = expect.stringContaining("Give a revision above 0");
+  expect(await run("--until-revision", "0")).toMatchObject({ code: 2, stderr });
+});
+
 test("an import that ends at --until-revision says that etcd may have later writes", async () => {
   from.put("a", "1");
   from.onWatch = async () => void from.put("a", "2");

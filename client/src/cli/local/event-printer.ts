@@ -33,7 +33,8 @@ function isAboutSlot(kind: Step["kind"]): boolean {
 
 /** Findings that the operator can't repair, and what the user can do. `wipe` is the command that deletes all data. */
 const adviceByReason: Readonly<Record<string, (wipe: string) => string>> = {
-  MajorityLost: (wipe) => `Put the deleted directories back, or start over with \`${wipe}\``,
+  MajorityLost: (wipe) =>
+    `Put the deleted directories back, or save the data of one that is left with \`rstore recover\` (docs/guide/backup.md#go-on-on-hosts), or start over with \`${wipe}\``,
   BootstrapMemberLost: (wipe) => `Put its directory back, or start over with \`${wipe}\``,
   TwoClusters: () => "Move the directories of the other cluster away",
 };

@@ -136,7 +136,7 @@ steps:
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Restore the original volumes, or delete the resource and its claims to start again"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again"
 ---
 title: "a healthy store needs no steps"
 given:
@@ -224,7 +224,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Restore the original volumes, or delete the resource and its claims to start again"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again"
 ---
 title: "the budget does not fall in a joint configuration (E19)"
 given:
