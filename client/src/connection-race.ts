@@ -1,4 +1,5 @@
 import { AttemptError, lateLogin } from "./attempt-error.ts";
+import { connectionFault } from "./connection-failure.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 
 /** A connection gets this much time before the client also connects to the next endpoint. */
@@ -32,8 +33,8 @@ export function raceConnections<C extends Contender>(
   const waiting = new Set<C>();
   let started = 0;
   let failure: unknown;
-  /** A refused login explains more than an endpoint that is down. */
-  let refusal: AttemptError | undefined;
+  /** A refused login or a failed certificate explains more than an endpoint that is down. */
+  let refusal: unknown;
   let over = false;
   let headStart: ReturnType<typeof setTimeout> | undefined;
   const end = (): void => {
@@ -64,6 +65,7 @@ export function raceConnections<C extends Contender>(
         endpoint.failure = error;
         failure ??= error;
         if (error instanceof AttemptError && error.reason === "unauthenticated") refusal = error;
+        else if (isOfCertificate(error)) refusal ??= error;
         if (over) return;
         if (started < contenders.length) startNext();
         else if (waiting.size === 0) {
@@ -85,6 +87,11 @@ export function raceConnections<C extends Contender>(
   }, timeoutMs);
   startNext();
   return race.promise;
+}
+
+function isOfCertificate(error: unknown): boolean {
+  const fault = connectionFault(error);
+  return fault !== undefined && fault !== "unknown-host";
 }
 
 /** A login may wait for a majority of the members, so it can be late at a replica that is connected. */
