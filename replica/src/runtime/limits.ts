@@ -36,10 +36,10 @@ export const limits = {
   /** How long a new member may take to report which cluster versions it supports. */
   newcomerAskMs: 2000,
   /**
-   * A member is not ready after this many election timeouts without a leader, so that an election does not affect
-   * readiness.
+   * A member is not ready after this many election timeouts without a leader that it can reach, so that an election
+   * does not affect readiness.
    */
-  leaderlessTimeouts: 3,
+  cutOffTimeouts: 3,
   /** Time between two compactions that the leader proposes. */
   compactionEveryMs: 10_000,
   /** Number of revision samples, spread over the seconds of history that are kept. */

@@ -4,7 +4,7 @@ import { LinearizableReads } from "./linearizable-reads.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
 import { Readiness } from "./readiness.ts";
 
-const leaderlessMs = 3000;
+const cutOffMs = 3000;
 const noLeader = "no leader is known";
 const behind = "has not caught up since its start";
 
@@ -19,7 +19,7 @@ beforeEach(() => {
     clock,
     limits,
     reads,
-    electionTimeoutMs: leaderlessMs / limits.leaderlessTimeouts,
+    electionTimeoutMs: cutOffMs / limits.cutOffTimeouts,
   });
 });
 
@@ -41,15 +41,15 @@ async function catchUp(): Promise<void> {
 }
 
 test("a member is not ready before a linearizable read has succeeded", async () => {
-  expect(readiness.problems(leaderlessMs)).toEqual([behind]);
+  expect(readiness.problems("long")).toEqual([behind]);
   readiness.leaderIs("reachable");
   for (const requestId of ask()) reads.confirmed([{ requestId, index: 5n }]);
   reads.serve(4n);
   await clock.settle();
-  expect(readiness.problems(leaderlessMs)).toEqual([behind]);
+  expect(readiness.problems("long")).toEqual([behind]);
   reads.serve(5n);
   await clock.settle();
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  expect(readiness.problems("long")).toEqual([]);
 });
 
 test("a read that could not be confirmed is repeated", async () => {
@@ -64,19 +64,19 @@ test("a read that could not be confirmed is repeated", async () => {
 test("a member that hears its leader but can't send to it is not ready, as if it had no leader (C1)", async () => {
   await catchUp();
   readiness.leaderIs("unreachable");
-  await clock.advance(leaderlessMs - 1);
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  await clock.advance(cutOffMs - 1);
+  expect(readiness.problems("long")).toEqual([]);
   await clock.advance(1);
-  expect(readiness.problems(leaderlessMs)).toEqual(["has no connection to the peer port of the leader"]);
+  expect(readiness.problems("long")).toEqual(["has no connection to the peer port of the leader"]);
   readiness.leaderIs("unknown");
-  expect(readiness.isCutOffFor(leaderlessMs), "losing that leader does not make it ready").toBe(true);
+  expect(readiness.isCutOffFor(cutOffMs), "losing that leader does not make it ready").toBe(true);
   await catchUp();
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  expect(readiness.problems("long")).toEqual([]);
 });
 
 test.each([
-  [leaderlessMs - 1, []],
-  [leaderlessMs, ["has not caught up since it was cut off"]],
+  [cutOffMs - 1, []],
+  [cutOffMs, ["has not caught up since it was cut off"]],
 ])(
   "a member that finds its leader after %i ms has the problems %j until it has caught up",
   async (ms, problems) => {
@@ -84,19 +84,19 @@ test.each([
     readiness.leaderIs("unknown");
     await clock.advance(ms);
     readiness.leaderIs("reachable");
-    expect(readiness.problems(leaderlessMs)).toEqual(problems);
+    expect(readiness.problems("long")).toEqual(problems);
     await catchUp();
-    expect(readiness.problems(leaderlessMs)).toEqual([]);
+    expect(readiness.problems("long")).toEqual([]);
   },
 );
 
 test("a running member that is offered a snapshot is not ready until it has caught up again", async () => {
   await catchUp();
   readiness.snapshotOffered();
-  expect(readiness.problems(leaderlessMs)).toEqual(["is behind the leader, and catches up by a snapshot"]);
+  expect(readiness.problems("long")).toEqual(["is behind the leader, and catches up by a snapshot"]);
   expect(readiness.isCaughtUp).toBe(false);
   await catchUp();
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  expect(readiness.problems("long")).toEqual([]);
 });
 
 test("a member that needs a snapshot sends readers to other members long before their deadline", async () => {
@@ -114,14 +114,14 @@ test("an election does not make a member unready, but three election timeouts wi
   await catchUp();
   await clock.advance(60_000);
   readiness.leaderIs("unknown");
-  await clock.advance(leaderlessMs - 1);
+  await clock.advance(cutOffMs - 1);
   readiness.leaderIs("unknown");
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
-  expect(readiness.problems(0)).toEqual([noLeader]);
+  expect(readiness.problems("long")).toEqual([]);
+  expect(readiness.problems("all")).toEqual([noLeader]);
   await clock.advance(1);
-  expect(readiness.problems(leaderlessMs)).toEqual([noLeader]);
+  expect(readiness.problems("long")).toEqual([noLeader]);
   await catchUp();
-  expect(readiness.problems(leaderlessMs)).toEqual([]);
+  expect(readiness.problems("long")).toEqual([]);
   readiness.leaderIs("unknown");
-  expect(readiness.problems(leaderlessMs), "each period without a leader starts again").toEqual([]);
+  expect(readiness.problems("long"), "each period without a leader starts again").toEqual([]);
 });

@@ -12,6 +12,9 @@ interface ReadinessParts {
 /** On a link that works in one direction a member hears the heartbeats of its leader, but can't reach it. */
 export type LeaderContact = "unknown" | "unreachable" | "reachable";
 
+/** A short cut, such as an election, is a problem but leaves the member ready. */
+export type Cuts = "all" | "long";
+
 const behindProblems = {
   start: "has not caught up since its start",
   cut: "has not caught up since it was cut off",
@@ -45,7 +48,7 @@ export class Readiness {
   /** Whether the member has been cut off for so long that it is not ready. */
   get isLongCutOff(): boolean {
     const { limits, electionTimeoutMs } = this.#parts;
-    return this.isCutOffFor(limits.leaderlessTimeouts * electionTimeoutMs);
+    return this.isCutOffFor(limits.cutOffTimeouts * electionTimeoutMs);
   }
 
   /** The leader no longer has the entries that this member lacks. */
@@ -91,10 +94,10 @@ export class Readiness {
     return sinceMs !== undefined && this.#parts.clock.nowMs() - sinceMs >= durationMs;
   }
 
-  /** The reasons why the member does not serve. A missing leader counts only after `leaderlessMs`. */
-  problems(leaderlessMs: number): readonly string[] {
+  /** The reasons why the member does not serve. `cuts` says which times without a reachable leader count. */
+  problems(cuts: Cuts): readonly string[] {
     const problems: string[] = [];
-    if (this.isCutOffFor(leaderlessMs)) {
+    if (cuts === "long" ? this.isLongCutOff : this.isCutOffFor(0)) {
       const hasLeader = this.#leader !== "unknown";
       problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }

@@ -16,6 +16,7 @@ import type { RuntimeLimits } from "./limits.ts";
 import { LocalLeases } from "./local-leases.ts";
 import { LongReads, revisionRefusalError } from "./long-reads.ts";
 import { changeMembership, listMembers, transferLeadership } from "./member-admin.ts";
+import type { Cuts } from "./readiness.ts";
 import type {
   AccessReads,
   AnswerState,
@@ -111,8 +112,7 @@ export class Replica implements ReplicaApi, StateReads {
    * Neither does an election, which would make all replicas unready at once (C4).
    */
   readiness(): readonly string[] {
-    const { config, limits } = this.#parts;
-    return this.#notServing(limits.leaderlessTimeouts * config.electionTimeoutMs);
+    return this.#notServing("long");
   }
 
   get #isDiskRefused(): boolean {
@@ -130,7 +130,7 @@ export class Replica implements ReplicaApi, StateReads {
     const further = [this.#secondCluster(), refused, other, leaks, ...disk, this.#stalledDisk()].filter(
       (problem) => problem !== undefined,
     );
-    return [...this.#notServing(0), ...further, ...(this.#parts.hostProblems?.() ?? [])];
+    return [...this.#notServing("all"), ...further, ...(this.#parts.hostProblems?.() ?? [])];
   }
 
   /** Notes a replica in `--join` that may belong to another cluster, or that there is none. */
@@ -160,16 +160,14 @@ export class Replica implements ReplicaApi, StateReads {
     return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
   }
 
-  #notServing(leaderlessMs: number): readonly string[] {
+  #notServing(cuts: Cuts): readonly string[] {
     const lifecycle = this.#lifecycle;
     if (lifecycle.leaving) return ["stopping"];
     if (lifecycle.resetting) return ["the replica is being reset"];
     if (lifecycle.isRemoved) return ['removed from the cluster: "rstore reset" lets it join again'];
     if (lifecycle.recovery !== undefined) return ["the store was lost and is being fetched from a peer"];
     return (
-      lifecycle.member?.readiness.problems(leaderlessMs) ?? [
-        "not initialised: the replica belongs to no cluster",
-      ]
+      lifecycle.member?.readiness.problems(cuts) ?? ["not initialised: the replica belongs to no cluster"]
     );
   }
 
