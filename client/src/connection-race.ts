@@ -1,5 +1,6 @@
 import { AttemptError, lateLogin } from "./attempt-error.ts";
 import { connectionFault } from "./connection-failure.ts";
+import { connectionSubject } from "./errors.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 
 /** A connection gets this much time before the client also connects to the next endpoint. */
@@ -99,5 +100,6 @@ function lateError(late: readonly Contender[]): AttemptError {
   const connected = late.find(({ connection }) => connection.waitsForLogin);
   if (connected !== undefined) return lateLogin(`the login at ${connected.url} did not end in time`);
   const message = `no connection to ${late.map(({ url }) => url).join(", ")} in time`;
-  return new AttemptError("deadline-exceeded", message, { applied: "no" });
+  const facts = { subject: connectionSubject };
+  return new AttemptError("deadline-exceeded", message, { applied: "no", facts });
 }

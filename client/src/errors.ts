@@ -14,8 +14,8 @@ export interface ErrorFacts {
   readonly leaderClientUrl?: string;
   readonly leaderPeerUrl?: string;
   /**
-   * The name of the limit or of the invalid field. deadline-exceeded: `login` if the call still waited for a login, and
-   * `lag` if its member has not caught up.
+   * The name of the limit or of the invalid field. deadline-exceeded: `connection` or `login` if the call still waited
+   * for one, and `lag` if its member has not caught up.
    */
   readonly subject?: string;
   readonly limit?: bigint;
@@ -49,6 +49,14 @@ export class RstoreError extends Error {
 }
 
 export const loginSubject = "login";
+export const connectionSubject = "connection";
+/** The subject of an error for which `isConnectionError` holds, if the connection was to a peer port. */
+export const peerPortSubject = "peer-port";
+
+/** Whether the call failed because a connection was not made, was refused or broke. */
+export function isConnectionError({ reason, facts }: RstoreError): boolean {
+  return reason === "unavailable" || facts.subject === connectionSubject;
+}
 
 export function isLateLogin({ reason, facts }: RstoreError): boolean {
   return reason === "deadline-exceeded" && facts.subject === loginSubject;

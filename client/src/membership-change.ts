@@ -1,6 +1,6 @@
 import { idText } from "./bytes.ts";
 import type { Client } from "./client.ts";
-import { RstoreError } from "./errors.ts";
+import { type Reason, RstoreError } from "./errors.ts";
 import {
   type Identity,
   type PeerCallOptions,
@@ -23,7 +23,7 @@ export interface ChangeOptions {
   readonly timeoutMs: number;
   /** For peer ports that speak TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Receives one line per step. */
+  /** Receives one line per step, and one for each reason why a step is refused and repeated. */
   readonly onProgress?: (line: string) => void;
   readonly signal?: AbortSignal;
 }
@@ -64,6 +64,7 @@ export async function changeConfiguration(
   const target = planTarget(first);
   let list = first;
   let mayTakeEffect = false;
+  const reported = new Set<Reason>();
   for (;;) {
     options.signal?.throwIfAborted();
     if (isInForce(list, target)) return list;
@@ -88,6 +89,10 @@ export async function changeConfiguration(
       if (!mayPass(error)) throw error;
       mayTakeEffect ||= error.outcome === "unknown";
       if (performance.now() >= deadlineMs) throw mayTakeEffect ? unfinishedError(error) : error;
+      if (error.outcome === "not-applied" && !reported.has(error.reason)) {
+        reported.add(error.reason);
+        options.onProgress?.(`${error.message}; trying again`);
+      }
     }
     await pause(pollIntervalMs, options.signal);
     list = await client.listMembers().catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import { normalUrl } from "./normal-url.ts";
-import { callablePeerUrl, peerPortError } from "./peer-url.ts";
+import { callablePeerUrl, peerPortError, requiresTls } from "./peer-url.ts";
 import type { CallOptions, TlsOptions } from "./types.ts";
 import { callUnary } from "./unary.ts";
 
@@ -176,6 +176,6 @@ async function expectPlainPort(client: MembershipClient, timeoutMs: number): Pro
     await client.identity({ timeoutMs: Math.min(timeoutMs, 1_000) });
   } catch (error) {
     // After other errors the call itself gives the reason.
-    if (peerPortError(error) !== error) throw error;
+    if (requiresTls(error)) throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { probeTls } from "@rstore/proto/http2/probe-tls";
-import { RstoreError } from "./errors.ts";
+import { isConnectionError, peerPortSubject, RstoreError } from "./errors.ts";
 import { normalUrl } from "./normal-url.ts";
 import type { TlsOptions } from "./types.ts";
 
@@ -21,9 +21,18 @@ export async function callablePeerUrl(
   return isPlain ? url : url.replace(/^http:/, "https:");
 }
 
-/** Explains how to call a peer port that refuses plain connections and callers without a certificate. */
+/** Whether a peer port has refused a plain connection, or a caller without a certificate. */
+export function requiresTls(error: unknown): boolean {
+  return error instanceof RstoreError && /requires (TLS|a certificate)/.test(error.message);
+}
+
+/** The error of a call to a peer port. Its remedy differs from that of the same error at a client port. */
 export function peerPortError(error: unknown): unknown {
-  if (!(error instanceof RstoreError) || !/requires (TLS|a certificate)/.test(error.message)) return error;
-  const way = "give the certificate of an administrator by --ca-file, --cert-file and --key-file";
-  return new RstoreError("invalid-argument", `the port for members requires TLS: ${way}`, { cause: error });
+  if (requiresTls(error)) {
+    const way = "give the certificate of an administrator by --ca-file, --cert-file and --key-file";
+    return new RstoreError("invalid-argument", `the port for members requires TLS: ${way}`, { cause: error });
+  }
+  if (!(error instanceof RstoreError) || !isConnectionError(error)) return error;
+  const { reason, message, outcome, facts, cause } = error;
+  return new RstoreError(reason, message, { outcome, facts: { ...facts, subject: peerPortSubject }, cause });
 }

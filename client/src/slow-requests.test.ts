@@ -76,7 +76,7 @@ test("many slow requests ask for the leader only four times a second", async () 
   onTestFinished(() => void vi.useRealTimers());
   const url = "http://a:4001";
   const endpoints = new Endpoints([url], connectWith());
-  // With a single endpoint, each question begins with a discovery.
+  // A client with one endpoint discovers the members whenever it asks who leads, so this counts the questions.
   const discover = vi.fn(async () => {});
   const requests = new SlowRequests(endpoints, discover);
   for (let request = 0; request < 50; request++) {

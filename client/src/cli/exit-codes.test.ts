@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { RstoreError } from "../errors.ts";
+import { peerPortError } from "../peer-url.ts";
 import { adviceFrom } from "./exit-codes.ts";
 
 function failedBy(code: string): RstoreError {
@@ -57,4 +58,18 @@ it("a certificate that is not valid yet is first blamed on the clock", () => {
 it("a cluster version that a setting holds back is not blamed on old replicas", () => {
   const held = new RstoreError("unsupported-version", "member c limits it to 1 (clusterVersionMax)");
   expect(adviceFrom(held)).toMatch(/^`rstore status` shows .* who holds it back/);
+});
+
+it("a connection that is not made in time is not reported as a missing majority", () => {
+  const late = new RstoreError("deadline-exceeded", "no connection", { facts: { subject: "connection" } });
+  expect(adviceFrom(late)).toMatch(/is a replica running there/);
+  expect(adviceFrom(peerPortError(late))).toMatch(/needs that peer port/);
+});
+
+it.each([
+  ["ENOTFOUND", /needs that peer port/],
+  ["ERR_TLS_CERT_ALTNAME_INVALID", /host of its peer URL/],
+  ["SELF_SIGNED_CERT_IN_CHAIN", /--ca-file/],
+])("%s at a peer port is not blamed on --endpoints", (code, advice) => {
+  expect(adviceFrom(peerPortError(failedBy(code)))).toMatch(advice);
 });

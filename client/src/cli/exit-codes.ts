@@ -1,6 +1,6 @@
 import { idText } from "../bytes.ts";
 import { type ConnectionFault, connectionFault } from "../connection-failure.ts";
-import { RstoreError } from "../errors.ts";
+import { isConnectionError, peerPortSubject, RstoreError } from "../errors.ts";
 
 /** The exit codes of `rstore`, documented in docs/reference/cli.md. */
 export const exitCodes = {
@@ -106,12 +106,29 @@ function refusalAdvice({ message }: RstoreError): string | undefined {
   return undefined;
 }
 
+const peerPortAdvice =
+  "this command needs that peer port: run it where the members reach each other, such as on the host or in the pod of one.";
+
+function peerCertificateAdvice(error: RstoreError): string | undefined {
+  if (error.message.includes("certificate of the caller")) {
+    return "give a valid certificate of an administrator by --cert-file and --key-file.";
+  }
+  const fault = connectionFault(error);
+  if (fault === "other-hosts") return "the certificate of a member must name the host of its peer URL.";
+  return fault === undefined || fault === "unknown-host" ? undefined : adviceByFault[fault];
+}
+
+/** Whether the connection to a peer port has failed for another reason than a certificate. */
+export function isPeerPortUnreached(error: RstoreError): boolean {
+  return error.facts.subject === peerPortSubject && peerCertificateAdvice(error) === undefined;
+}
+
 /** Advice for the user, where the message itself contains none. */
 export function adviceFrom(error: unknown): string | undefined {
   if (!(error instanceof RstoreError)) return undefined;
+  if (error.facts.subject === peerPortSubject) return peerCertificateAdvice(error) ?? peerPortAdvice;
+  if (isConnectionError(error)) return connectionAdvice(error) ?? noReplicaAdvice;
   switch (error.reason) {
-    case "unavailable":
-      return connectionAdvice(error) ?? noReplicaAdvice;
     case "deadline-exceeded":
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";

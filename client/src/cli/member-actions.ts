@@ -13,7 +13,7 @@ import { type PeerCallOptions, withMembershipClient } from "../membership-client
 import { admissionOf, findMember, type Newcomer, withChange, withLearners } from "../membership-target.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
-import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
+import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached } from "./exit-codes.ts";
 import { table } from "./output.ts";
 
 function memberJson(member: Member, list: MemberList): unknown {
@@ -115,20 +115,14 @@ function changeOptions(context: CommandContext, timeoutMs: number): ChangeOption
   return { timeoutMs, tls: context.peerTls, onProgress: (line) => context.progress(line) };
 }
 
-/**
- * Calls a replica at a URL from the arguments. An error there is not caused by --endpoints, so it needs other advice.
- */
+/** Calls a replica at a URL from the arguments, which may be wrong. */
 async function atGivenPeer<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
-    const isElsewhere =
-      error instanceof RstoreError && (error.reason === "unavailable" || error.reason === "unimplemented");
-    if (!isElsewhere) throw error;
-    const advice = error.message.includes("certificate of the caller")
-      ? "give a valid certificate of an administrator by --cert-file and --key-file"
-      : "give the URL of a replica's peer port, 4101 by default";
-    const message = `${error.message}; ${advice}`;
+    if (!(error instanceof RstoreError)) throw error;
+    if (error.reason !== "unimplemented" && !isPeerPortUnreached(error)) throw error;
+    const message = `${error.message}; give the URL of a replica's peer port, 4101 by default`;
     throw new CliError(exitCodeFrom(error), message, { cause: error });
   }
 }
@@ -200,10 +194,8 @@ export async function changeMembers(
   await context.withClient(async (client) => {
     const present = await client.listMembers();
     const ids = new Set(texts.map((text) => memberFrom(present, text).id));
-    const list = await changeConfiguration(client, (now) => withChange(now, { [change]: ids }), {
-      timeoutMs,
-      tls: context.peerTls,
-    });
+    const options = changeOptions(context, timeoutMs);
+    const list = await changeConfiguration(client, (now) => withChange(now, { [change]: ids }), options);
     await printList(context, list);
   });
 }

@@ -352,6 +352,27 @@ test.each(["member add", "bootstrap", "reset"])(
   },
 );
 
+test.each(["member remove c --wait 1s", "member invite", "move-leader"])(
+  "%s says that it needs the leader's peer port, if it reaches only the client port",
+  async (words) => {
+    members[0] = { ...members[0]!, peerUrl: "http://127.0.0.1:1" };
+    const failed = await runCli(["--endpoints", leader.url, "--timeout", "500ms", ...words.split(" ")]);
+    expect(failed).toMatchObject({ code: 6, stderr: expect.stringContaining("needs that peer port") });
+    expect(failed.stderr).not.toMatch(/--endpoints|majority/);
+  },
+);
+
+test("a change that is repeated says once why", async () => {
+  const change = leader.hooks.membership!.changeMembership!;
+  let refusals = 3;
+  leader.hooks.membership!.changeMembership = (request, context) => {
+    if (refusals-- > 0) throw wireError(Reason.LEARNER_NOT_READY, Outcome.NOT_APPLIED);
+    return change(request, context);
+  };
+  const { code, stderr } = await rstore("member", "remove", "c");
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/^.+; trying again\n$/)]);
+});
+
 test("a transfer of leadership without an answer is not called a write of a key", async () => {
   leader.hooks.membership = { transferLeadership: () => new Promise(() => {}) };
   const moved = await runCli(["--endpoints", leader.url, "--timeout", "1s", "move-leader", "b"]);
