@@ -367,7 +367,7 @@ function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
   return Buffer.compare(prefix, destination) !== 0;
 }
 
-/** For an import that has not checked that the programs of etcd are stopped. */
+/** Advice after an import that no signal has ended. Such an import does not check whether programs still write to etcd. */
 function followAdvice({ untilRevision }: FromEtcdOptions): string {
   const flag = untilRevision === undefined ? "--follow" : "--follow instead of --until-revision";
   return `if programs have written to etcd after this revision, or still do, run the import again with ${flag}, and add the flags that it asks for.`;

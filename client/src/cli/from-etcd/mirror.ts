@@ -342,7 +342,10 @@ function isSame({ left, right }: Sides<EtcdKey, KeyValue>): boolean {
   return left.lease === (right.lease ?? 0n) && Buffer.compare(left.value, right.value) === 0;
 }
 
-/** For two sides that are not the same. A key that only one side has is ignored if its lease has ended in etcd. */
+/**
+ * Whether a key that fails `isSame` counts as a difference. It does not count if only one side has the key and etcd does
+ * not have the key's lease.
+ */
 async function differs({ left, right }: KeySides, hasEnded: HasEnded): Promise<boolean> {
   return (left !== undefined && right !== undefined) || !(await hasEnded(left ?? right));
 }
