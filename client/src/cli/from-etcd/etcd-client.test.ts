@@ -62,7 +62,13 @@ class Member {
 
 function clientOf(endpoints: string, options: Partial<EtcdOptions> = {}): EtcdClient {
   const none = { cacert: undefined, cert: undefined, key: undefined, user: undefined };
-  const client = new EtcdClient({ ...none, endpoints, timeoutMs: 3_000, ...options });
+  const client = new EtcdClient({
+    ...none,
+    endpoints,
+    prefix: new Uint8Array(),
+    timeoutMs: 3_000,
+    ...options,
+  });
   onTestFinished(() => client.close());
   return client;
 }
@@ -175,13 +181,35 @@ test.each([
   await expect(Promise.all([read(), read()])).resolves.toHaveLength(2);
 });
 
-test("a user is ignored until etcd enables access control", async () => {
+const denied = new ConnectError("etcdserver: permission denied", Code.PermissionDenied);
+
+test.each([
+  ["no certificate", new ConnectError("etcdserver: user name is empty", Code.InvalidArgument)],
+  ["a certificate that names another user", denied],
+])("a user is ignored until etcd enables access control, with %s", async (_, refusal) => {
   const member = new Member();
-  member.refusal = new ConnectError("etcdserver: user name is empty", Code.InvalidArgument);
+  member.refusal = refusal;
   const read = readerOf(await member.start(), { user: "root:secret" });
   await expect(read()).resolves.toBeDefined();
   member.token = "first";
   await expect(read()).resolves.toBeDefined();
+});
+
+test("the error for a denied read names the user of the login, and is not retried", async () => {
+  const member = new Member();
+  member.token = "first";
+  member.failures.push(denied);
+  await expect(readerOf(await member.start(), { user: "app:secret" })()).rejects.toThrow(
+    /denied: the user "app" may not read all keys\. Grant that right in the etcd, or give another --etcd-user\. .*--prefix$/,
+  );
+});
+
+test("the error for a denied read names the certificate if there is no login", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const { certFile, keyFile } = await authority.issue("mover");
+  const client = clientOf(await closedUrl(), { cert: certFile, key: keyFile });
+  await expect(client.recover(denied, 0)).rejects.toThrow("the common name of --etcd-cert");
 });
 
 test("an answer of another cluster is refused", async () => {

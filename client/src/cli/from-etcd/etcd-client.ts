@@ -4,6 +4,7 @@ import { type Client, Code, ConnectError, createClient, type Transport } from "@
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Auth, KV, Lease, Watch, type WatchRequestSchema, type WatchResponse } from "@rstore/proto/etcd/rpc";
 import { connectionFailure } from "../../connection-failure.ts";
+import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";
 import { type EtcdTlsFiles, etcdTls } from "./etcd-tls.ts";
@@ -13,6 +14,8 @@ export interface EtcdOptions extends EtcdTlsFiles {
   readonly endpoints: string;
   /** `name:password`. */
   readonly user: string | undefined;
+  /** Only keys with this prefix are imported. */
+  readonly prefix: Uint8Array;
   /**
    * The value of `--timeout`. It has two uses:
    * - Until etcd has answered once, a failed call is retried for this long. Later calls are retried for `patienceMs`.
@@ -56,7 +59,7 @@ interface Member {
 export class EtcdClient {
   readonly #members: readonly Member[];
   readonly #user: { readonly name: string; readonly password: string } | undefined;
-  readonly #timeoutMs: number;
+  readonly #options: EtcdOptions;
   #at = 0;
   /** The endpoint of the last watch. */
   #watched: Member | undefined;
@@ -71,7 +74,7 @@ export class EtcdClient {
 
   constructor(options: EtcdOptions) {
     const { user } = options;
-    this.#timeoutMs = options.timeoutMs;
+    this.#options = options;
     this.#members = this.#connect(options);
     if (user === undefined) return;
     const colon = user.indexOf(":");
@@ -119,13 +122,13 @@ export class EtcdClient {
 
   /** Retries a read until an endpoint answers it, or the deadline has passed and each endpoint was tried. */
   async call<T extends Answer>(read: (options: CallOptions) => Promise<T>): Promise<T> {
-    let endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#timeoutMs);
+    let endMs = performance.now() + (this.#hasAnswered ? patienceMs : this.#options.timeoutMs);
     for (let attempt = 1; ; attempt++) {
       const member = this.#member;
       try {
         await this.#maybeAuthenticate();
         // The timeout of a shorter last attempt would hide why the others have failed.
-        const leftMs = Math.max(this.#timeoutMs, endMs - performance.now());
+        const leftMs = Math.max(this.#options.timeoutMs, endMs - performance.now());
         const answer = await attemptAt(member, Math.min(leftMs, attemptMaxMs), read, () => {
           // A long transfer leaves time for retries. Only the first one does, so that they end.
           if (attempt === 1) endMs = performance.now() + patienceMs;
@@ -156,9 +159,7 @@ export class EtcdClient {
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
       throw new AnswerTooLargeError(rawMessage);
-    const needsLogin =
-      this.#user !== undefined && (code === Code.Unauthenticated || staleLogin.test(rawMessage));
-    if (!needsLogin && !this.#isPassing(thrown)) throw this.#refused(failed, thrown);
+    if (!this.#needsLogin(thrown) && !this.#isPassing(thrown)) throw this.#refused(failed, thrown);
     if (performance.now() + retryMs > endMs) throw this.#refused(failed, thrown);
     this.#token = undefined;
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
@@ -171,6 +172,14 @@ export class EtcdClient {
     if (this.#isClosed) throw thrown;
   }
 
+  /** Whether a new login may solve the error. */
+  #needsLogin({ code, rawMessage }: ConnectError): boolean {
+    if (this.#user === undefined) return false;
+    // etcd checks a call without a token against the user that the client certificate names.
+    if (denied.test(rawMessage)) return !this.#token;
+    return code === Code.Unauthenticated || staleLogin.test(rawMessage);
+  }
+
   /** Whether a retry may solve the error. */
   #isPassing(error: ConnectError): boolean {
     if (passing.has(error.code) || ofOneMember.test(problemOf(error))) return true;
@@ -180,7 +189,11 @@ export class EtcdClient {
 
   #refused({ url }: Member, error: ConnectError): CliError {
     const reason = problemOf(error);
-    const hints = this.#hasAnswered ? advice : [...advice, ...addressAdvice(url)];
+    const hints: Advice = [
+      [denied, deniedAdvice(this.#user?.name, this.#options)],
+      ...advice,
+      ...(this.#hasAnswered ? [] : addressAdvice(url)),
+    ];
     const hint = hints.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
     const code = this.#isPassing(error) ? exitCodes.unavailable : exitCodes.error;
     return new CliError(code, `etcd at ${url}: ${reason}${hint}`);
@@ -233,7 +246,7 @@ export class EtcdClient {
     const auth = createClient(Auth, this.#member.transport);
     const logIn = (options: CallOptions) => auth.authenticate(this.#user!, options);
     try {
-      this.#token = (await attemptAt(this.#member, this.#timeoutMs, logIn)).token;
+      this.#token = (await attemptAt(this.#member, this.#options.timeoutMs, logIn)).token;
     } catch (error) {
       if (!ConnectError.from(error).rawMessage.includes("authentication is not enabled")) throw error;
       // As etcdctl does, continue without a token.
@@ -282,7 +295,6 @@ type Advice = readonly (readonly [RegExp, string])[];
 
 const advice: Advice = [
   [/user name is empty/, ": give a user of the etcd by --etcd-user"],
-  [/permission denied$/, ": import only keys that this user may read, by --prefix"],
   [/trusted authority/, ": name the file of its authority by --etcd-cacert"],
   [
     /refuses the TLS handshake/,
@@ -293,6 +305,21 @@ const advice: Advice = [
     ": give one by --etcd-cert and --etcd-key. It must permit client authentication, and its file must include any intermediate certificates",
   ],
 ];
+
+const denied = /permission denied$/;
+
+/** etcd prefers the user of a login to that of a certificate. It also denies a common name that is no user. */
+function deniedAdvice(name: string | undefined, { cert, prefix }: EtcdOptions): string {
+  const keys = prefix.length === 0 ? "" : ` that begin with "${printable(prefix, "utf8")}"`;
+  const part = prefix.length === 0 ? ". To import only a part of the keys, give a --prefix" : "";
+  if (name !== undefined) {
+    return `: the user "${name}" may not read all keys${keys}. Grant that right in the etcd, or give another --etcd-user${part}`;
+  }
+  if (cert !== undefined) {
+    return `: the etcd takes the user from the common name of --etcd-cert. That user does not exist, or may not read all keys${keys}. Give a user with that right by --etcd-user or another certificate${part}`;
+  }
+  return `: give a user that may read all keys${keys} by --etcd-user${part}`;
+}
 
 /** Only for an etcd that has never answered. An etcd that stops causes the same errors. */
 const addressAdvice = (url: string): Advice => [

@@ -389,11 +389,14 @@ test("a write that rstore refuses is reported with the whole key", async () => {
   expect((await run("--prefix", "app/")).stderr).toContain("key app/a: ");
 });
 
-test("a user who may not read all keys is told to import some", async () => {
+test("a user who may not read all keys is told to give a prefix, unless there is one", async () => {
   from.onRange = () => {
     throw new ConnectError("etcdserver: permission denied", Code.PermissionDenied);
   };
   expect(await run()).toMatchObject({ code: 1, stderr: expect.stringContaining("--prefix") });
+  const { stderr } = await run("--prefix", "app");
+  expect(stderr).toContain('all keys that begin with "app"');
+  expect(stderr).not.toContain("--prefix");
 });
 
 test("rstore that can't be reached ends an import, also a dry run", async () => {

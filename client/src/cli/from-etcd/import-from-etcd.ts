@@ -14,8 +14,6 @@ import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, Mirror } from "./mirror.ts";
 
 export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
-  /** Only keys with this prefix are imported. */
-  readonly prefix: Uint8Array;
   /** Replaces `prefix` in rstore. */
   readonly destination: Uint8Array;
   readonly follow: boolean;
