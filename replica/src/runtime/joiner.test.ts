@@ -46,17 +46,24 @@ test("a replica that was added, and that no leader reaches at its advertised URL
   });
 });
 
-test("a replica that asks a member of version 0.1.0 says how it can be added", async () => {
+test.each([
+  ["asks a member of version 0.1.0", "HTTP status 404", /version 0\.1\.0.*rstore member add/],
+  [
+    "has the certificate of another host",
+    "Join needs the certificate of an administrator",
+    /^this replica's certificate is not valid for the host of its --peer-advertise/,
+  ],
+])("a replica that %s says how it can be added", async (_what, answer, why) => {
   const { joiner, clock, record } = createJoiner(
     { identity: () => identity, status: () => ({ role: "uninitialized" }) },
-    new PeerError("internal", "HTTP status 404"),
+    new PeerError("internal", answer),
   );
   joiner.start();
   await clock.idle(1_000);
   joiner.stop();
   expect(record).toHaveBeenCalledWith("replica.join.waits", {
     peerUrl: "http://a.example:4101",
-    why: expect.stringMatching(/version 0\.1\.0.*rstore member add/),
+    why: expect.stringMatching(why),
   });
 });
 

@@ -206,6 +206,10 @@ export class Joiner {
 
 function whyNotJoined(error: unknown): string {
   const message = error instanceof Error ? error.message : `${error}`;
+  // An administrator may add any host. That is no advice for a replica.
+  if (message.includes("needs the certificate of an administrator")) {
+    return `this replica's certificate is not valid for the host of its --peer-advertise: change that setting, or make a certificate with "rstore certificates HOST"`;
+  }
   if (message !== "HTTP status 404") return message;
   return `it does not know the call to join (${message}). If it is a member of version 0.1.0, add this replica with "rstore member add"; otherwise check the port in --join`;
 }

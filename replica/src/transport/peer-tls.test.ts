@@ -1,3 +1,4 @@
+import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import {
   afterAll,
@@ -12,7 +13,17 @@ import {
 } from "vitest";
 import { ReplicaEvents } from "../events.ts";
 import { openPeerTls, type PeerTls } from "../tls/peer-tls.ts";
-import { appendEntries, connect, join, type TestMember, TestNetwork, until } from "./transport-harness.ts";
+import { dialPeers } from "./http2/dial-peers.ts";
+import { peerPortCalls } from "./peer-port-call.ts";
+import {
+  appendEntries,
+  connect,
+  join,
+  type TestMember,
+  TestNetwork,
+  testClock,
+  until,
+} from "./transport-harness.ts";
 
 type Issue = Parameters<TestAuthority["issue"]>[1];
 type Line = Readonly<Record<string, unknown>>;
@@ -106,6 +117,8 @@ describe("members that require TLS", () => {
     two.transport.setPeers([{ memberId: 1n, peerUrl: one.url }]);
     await until("the refusal", () => whys("tls.refused").includes("it speaks no TLS"));
     expect(one.handler.admitted).toEqual([]);
+    const call = peerPortCalls(dialPeers(undefined, testClock, log), testClock);
+    await expect(call(one.url, MembershipService.method.join, {}, 60_000)).rejects.toThrow("--peer-tls");
   });
 
   test.each<[string, Partial<Certified>, RegExp]>([
@@ -122,6 +135,16 @@ describe("members that require TLS", () => {
     ];
     await refused(one, two);
     expect(whys("tls.refused").join()).toMatch(why);
+  });
+
+  test("tell a member why they refuse its certificate, on streams and in calls such as that to join", async () => {
+    const one = await member(1n, { mode: "required", issue: { startsMs: Date.now() + 600_000 } });
+    const two = await member(2n, { mode: "required" });
+    const why = "the certificate of the caller is not accepted: it is not valid before";
+    await refused(one, two);
+    expect(lines).toEqual(logged({ msgId: "peer.disconnected", reason: expect.stringContaining(why) }));
+    const call = peerPortCalls(dialPeers(opened[0], testClock, log), testClock);
+    await expect(call(two.url, MembershipService.method.join, {}, 60_000)).rejects.toThrow(why);
   });
 
   test.each<[string, Partial<Certified>, RegExp]>([

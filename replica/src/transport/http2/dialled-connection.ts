@@ -1,3 +1,5 @@
+import { constants } from "node:http2";
+import { httpsRequired } from "../../tls/connection-refusal.ts";
 import type { TransportClock } from "../clock.ts";
 import type {
   Channel,
@@ -39,7 +41,10 @@ class Http2Connection implements DialledConnection {
       emitter.on("error", (error: unknown) => reports.lost(unreachable(error)));
       emitter.on("close", () => reports.lost(unreachable(undefined)));
     }
-    session.on("goaway", () => reports.leaving());
+    session.on("goaway", (code: number, _lastStreamId: number, reason?: Buffer) => {
+      if (code !== constants.NGHTTP2_INADEQUATE_SECURITY || reason === undefined) reports.leaving();
+      else reports.lost(refusalFrom(reason.toString()));
+    });
     session.once("connect", () => reports.connected());
   }
 
@@ -74,4 +79,10 @@ class Http2Connection implements DialledConnection {
     if (graceMs === 0 || session.destroyed || socket.destroyed) destroySession(this.#connection);
     else leaveSession(this.#connection, graceMs, this.#clock);
   }
+}
+
+/** The error for a port that refuses this member's certificate or a plain connection. Peer URLs never begin with `https`. */
+function refusalFrom(reason: string): PeerError {
+  const why = reason === httpsRequired ? "this replica needs --peer-tls and a valid certificate" : reason;
+  return new PeerError("unreachable", `the peer refused the connection: ${why}`);
 }
