@@ -59,3 +59,11 @@ it("a backup that can't be looked at is not left out of the list, which a restor
   symlinkSync(name, join(target.name, name));
   await expect(target.list()).rejects.toThrow(`${name} can't be read: ELOOP`);
 });
+
+it("a link to a backup that is missing is listed, so that no restore silently takes an older state", async () => {
+  const target = targetForTest();
+  const name = "00000000000000c1-0000000000000005-full-19700101T000000.000Z.backup";
+  symlinkSync(join("unmounted", name), join(target.name, name));
+  expect(await target.list()).toMatchObject([{ name }]);
+  await expect(readAll(target)).rejects.toThrow(`${name} can't be read: ENOENT`);
+});

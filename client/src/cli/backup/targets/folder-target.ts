@@ -1,4 +1,4 @@
-import { access, readdir, stat, unlink } from "node:fs/promises";
+import { access, lstat, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
 import { CliError, exitCodes } from "../../exit-codes.ts";
@@ -33,8 +33,8 @@ export class FolderTarget implements BackupTarget {
       }
       const path = join(this.name, name);
       const found = await stat(path).catch((cause: NodeJS.ErrnoException) => {
-        // It was deleted meanwhile.
-        if (cause.code === "ENOENT") return undefined;
+        // A file that was deleted meanwhile is left out. A link without its target is a backup that can't be read.
+        if (cause.code === "ENOENT") return lstat(path).catch(() => undefined);
         throw new BackupError(`${path} can't be read: ${cause.message}`, { cause });
       });
       if (found !== undefined) entries.push({ ...entry, bytes: found.size });
