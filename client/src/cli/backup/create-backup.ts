@@ -77,6 +77,7 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
   try {
     yield* readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal });
   } catch (error) {
+    if (signal.aborted) throw new BackupError("the backup was interrupted", { cause: error });
     if (!serializable || !(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
     const message = `the answering member is behind the last backup, which has revision ${request.afterRevision}: if a majority is up, leave out --serializable`;
     throw new RstoreError(error.reason, message, { cause: error });

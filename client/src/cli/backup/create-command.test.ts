@@ -1,10 +1,12 @@
+import { once } from "node:events";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
 import { wireError } from "../../testing/fake-replica.ts";
@@ -59,6 +61,51 @@ test("a serializable increment at a member that is behind the last backup blames
   expect(await runCli(argv)).toMatchObject({
     code: 4,
     stderr: expect.stringContaining("the answering member is behind the last backup"),
+  });
+});
+
+describe("a signal ends a backup", () => {
+  test.each(["SIGINT", "SIGTERM"] as const)("whose member stalls, and leaves no file: %s", async (signal) => {
+    const folder = mkdtempSync(join(tmpdir(), "rstore-signal-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const { url } = await replica({
+      async *readBackup(request) {
+        yield (await readBackup(request).next()).value!;
+        await new Promise(() => {});
+      },
+    });
+    const ended = runCli(["--endpoints", url, "--timeout", "10m", "backup", "create", folder]);
+    await expect.poll(() => readdirSync(folder), { timeout: 20_000 }).toHaveLength(1);
+    process.emit(signal, signal);
+    expect(await ended).toMatchObject({
+      code: 1,
+      stdout: "",
+      stderr: expect.stringContaining("interrupted"),
+    });
+    expect(readdirSync(folder)).toEqual([]);
+  });
+
+  test("that waits for an answer of S3", async () => {
+    const silent = createServer((socket) => socket.resume()).listen(0, "127.0.0.1");
+    onTestFinished(() => void silent.close());
+    await once(silent, "listening");
+    const env = {
+      AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`,
+      AWS_ACCESS_KEY_ID: "id",
+      AWS_SECRET_ACCESS_KEY: "secret",
+    };
+    const { url } = await replica({ readBackup });
+    const ended = runCli(["--endpoints", url, "backup", "create", "s3://bucket", "--unencrypted"], { env });
+    await once(silent, "connection");
+    // Skips the time that a request gets after a signal.
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    process.emit("SIGINT", "SIGINT");
+    vi.runOnlyPendingTimers().useRealTimers();
+    expect(await ended).toMatchObject({
+      code: 1,
+      stdout: "",
+      stderr: expect.stringContaining("interrupted"),
+    });
   });
 });
 
