@@ -324,7 +324,7 @@ describe("the cluster", () => {
     fake.hooks.cluster = { listMembers: () => ({ header, members }) };
     const { stdout, stderr } = await rstore(at("status", "-o", "json"));
     expect(JSON.parse(stdout)).toHaveLength(2);
-    expect(stderr).toContain("fewer than a majority");
+    expect(stderr).toMatch(/fewer than a majority .*: bring the others back/);
   });
 
   test("status says that replicas belong to different clusters (B3)", async () => {

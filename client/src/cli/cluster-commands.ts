@@ -185,7 +185,7 @@ function addStatus(program: Command, io: CliIo): void {
         );
       } else if (isMajorityMissing(all.map(({ result }) => result))) {
         context.progress(
-          "fewer than a majority of the members answer, and they know no leader: start the others. If their disks are lost for good, see docs/guide/backup.md#when-the-majority-is-lost-for-good",
+          "fewer than a majority of the members answer, and they know no leader: bring the others back. If their disks are lost for good, see docs/guide/backup.md#when-the-majority-is-lost-for-good",
         );
       }
     });
