@@ -401,6 +401,7 @@ export const folders: readonly Folder[] = [
       "operator/src/controller",
       "operator/src/kube",
       "operator/src/log.ts",
+      "operator/src/member/has-caught-up.ts",
       "operator/src/messages",
       "operator/src/metrics",
       "operator/src/plan",

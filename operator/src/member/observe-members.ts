@@ -1,9 +1,10 @@
-import type { ListMembersResponse, MemberProgress } from "@rstore/proto/rstore/v1/cluster";
+import type { ListMembersResponse } from "@rstore/proto/rstore/v1/cluster";
 import { MemberKind as WireKind } from "@rstore/proto/rstore/v1/cluster";
 import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { Configuration, ConfiguredMember, LogEnd, MemberKind, Report } from "../plan/observation.ts";
+import { hasCaughtUp, type Progress } from "./has-caught-up.ts";
 import { idToWire } from "./member-id.ts";
 import { type ReplicaAddress, ReplicaClient, type TargetMember } from "./replica-client.ts";
 import { ReplicaCallError } from "./replica-error.ts";
@@ -23,9 +24,6 @@ export interface ObservedReplica {
   /** Absent of replicas that are blank, removed or silent. */
   readonly status: StatusResponse | undefined;
 }
-
-/** A member that lacks more has not caught up. */
-const caughtUpLagEntries = 500n;
 
 /**
  * Asks one replica for its identity. Never rejects: a replica without an answer is silent. So is one whose address
@@ -134,8 +132,6 @@ async function observeByFollowers(
 }
 
 type AskedReplica = ObservedReplica & { readonly address: ReplicaAddress };
-type Progress = Pick<MemberProgress, "memberId" | "matchIndex" | "active"> &
-  Partial<Pick<MemberProgress, "state" | "lagging">>;
 type Listing = Omit<ListMembersResponse, "progress"> & { readonly progress: readonly Progress[] };
 
 /** 0: no leader is known. */
@@ -170,15 +166,6 @@ function configurationFrom(
     leader: leader === 0n ? undefined : formatId(leader),
     members,
   };
-}
-
-/**
- * The count of entries is not enough: a few large ones take minutes over a slow link, and can fill the leader's log. A
- * member that has just come back is probed until its snapshot has been created.
- */
-function hasCaughtUp({ active, state, lagging, matchIndex }: Progress, commitIndex: bigint): boolean {
-  const lagMax = state === "probe" ? 0n : caughtUpLagEntries;
-  return active && !lagging && state !== "snapshot" && matchIndex + lagMax >= commitIndex;
 }
 
 function kindOf(kind: WireKind): MemberKind {

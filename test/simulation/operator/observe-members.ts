@@ -1,11 +1,12 @@
+import { hasCaughtUp, type Progress } from "@rstore/operator/internal/member/has-caught-up";
 import type { Configuration, ConfiguredMember, MemberKind } from "@rstore/operator/internal/plan/observation";
 import type { Identity, MemberListing, ReplicaStatus } from "@rstore/replica/internal/runtime/replica-api";
 import type { ReplicaCaller } from "./replica-caller.ts";
 import type { SlotObjects } from "./types.ts";
 
 const ASK_TIMEOUT_MS = 400;
-/** A learner or follower with fewer missing entries has caught up. */
-const CAUGHT_UP_LAG = 10n;
+/** Less than the operator's limit, because simulated logs are short. */
+const CAUGHT_UP_LAG_ENTRIES = 10n;
 
 export interface Observed {
   readonly slot: SlotObjects;
@@ -90,9 +91,6 @@ function listMembers(caller: ReplicaCaller, slot: SlotObjects) {
   );
 }
 
-type Progress = Pick<MemberListing["progress"][number], "memberId" | "matchIndex" | "active"> & {
-  readonly lagging?: boolean;
-};
 type Listing = Omit<MemberListing, "progress"> & { readonly progress: readonly Progress[] };
 
 function configurationFrom(
@@ -106,8 +104,7 @@ function configurationFrom(
     const of = progress.get(id);
     const active = id === leader || of?.active === true;
     const caughtUp =
-      id === leader ||
-      (of !== undefined && active && !of.lagging && of.matchIndex + CAUGHT_UP_LAG >= commitIndex);
+      id === leader || (of !== undefined && hasCaughtUp(of, commitIndex, CAUGHT_UP_LAG_ENTRIES));
     return { id: idText(id), name, slot: slotOfName(name), kind: kind as MemberKind, active, caughtUp };
   });
   return {
