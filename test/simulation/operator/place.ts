@@ -18,6 +18,8 @@ export interface Pod {
 export interface VolumeClaim {
   readonly uid: string;
   deleting: boolean;
+  /** When its deletion was first requested, on the operator's clock. */
+  deletedAt?: number;
   /** The only node on which it can be used. Undefined: any node, or not bound yet. */
   boundTo: SimNode | undefined;
 }
@@ -77,6 +79,7 @@ export function objectsOf(
           claim: {
             uid: claim.uid,
             deleting: claim.deleting,
+            ...(claim.deletedAt === undefined ? {} : { deletedAt: claim.deletedAt }),
             lost: false,
             attachableElsewhere: isAttachable,
           },

@@ -1,5 +1,6 @@
 import { allowsEviction } from "@rstore/operator/internal/plan/budget";
 import type { World } from "../world/world.ts";
+import { operatorNowMs } from "./operator-time.ts";
 import { isBad, isReady, objectsOf, type Place, type Pod, type VolumeClaim } from "./place.ts";
 import { SimNode } from "./sim-node.ts";
 import { CallFailed, type SimObjects, type SimSet } from "./types.ts";
@@ -120,8 +121,11 @@ export class SimPlatform {
   }
 
   /** Takes effect when no process uses it any more. */
-  deleteClaim(place: Place, uid: string): void {
-    if (place.claim?.uid === uid) place.claim.deleting = true;
+  deleteClaim({ claim }: Place, uid: string): void {
+    if (claim?.uid !== uid || claim.deleting) return;
+    claim.deleting = true;
+    claim.deletedAt = operatorNowMs(this.#parts.world);
+    this.onChange();
   }
 
   /** No process runs on this node any more. */
