@@ -50,7 +50,6 @@ export const electionMutations: readonly Mutation[] = [
   {
     name: "asks-for-votes-before-its-own-is-durable",
     themes: ["elections"],
-    rule: "design.md",
     faults: ["B4"],
     file: "raft/election.ts",
     search: "raft.sendAfterAppend({ type, from, to, term, lastLogIndex, lastLogTerm, transfer });",

@@ -51,7 +51,8 @@ function huntFor(name: string, request: HuntRequest): Promise<Catch> {
     child.once("error", reject);
     child.once("close", (code, signal) => {
       clearTimeout(timer);
-      if (code === 0) return resolve(JSON.parse(output) as Catch);
+      // The code under test may print lines, too.
+      if (code === 0) return resolve(JSON.parse(output.trimEnd().split("\n").at(-1)!) as Catch);
       if (signal !== "SIGKILL") {
         return reject(new Error(`the hunt for ${name} ended with ${signal ?? code}: ${errors}`));
       }

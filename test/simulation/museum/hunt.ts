@@ -8,6 +8,7 @@ import type { Theme } from "../plan/themes.ts";
 import { runPlan } from "../run.ts";
 import { fromEventLoop } from "../world/microtasks.ts";
 import type { Violation } from "../world/world.ts";
+import { isBrokenCode } from "./is-broken-code.ts";
 
 export interface HuntRequest {
   readonly seeds: readonly number[];
@@ -17,7 +18,7 @@ export interface HuntRequest {
   readonly isSafetyOnly: boolean;
 }
 
-/** A line on standard output. */
+/** The last line on standard output. */
 export interface Catch {
   /** Undefined if no property was violated. */
   readonly property: string | undefined;
@@ -37,6 +38,7 @@ process.exit(0);
 async function hunt({ seeds, seconds, themes, isSafetyOnly }: HuntRequest): Promise<Catch> {
   let count = 0;
   let last = 0;
+  let remark = "";
   for (const seed of seeds) {
     if (secondsSpent() >= seconds) break;
     last = seed;
@@ -44,9 +46,10 @@ async function hunt({ seeds, seconds, themes, isSafetyOnly }: HuntRequest): Prom
     const violation = await run(seed, themes[seed % themes.length], isSafetyOnly);
     if (violation === undefined) continue;
     const { property, message } = violation;
-    return { property, message, seed, seeds: count, seconds: secondsSpent() };
+    if (!isBrokenCode(violation)) return { property, message, seed, seeds: count, seconds: secondsSpent() };
+    remark = `the mutated code only threw an error: ${message}`;
   }
-  return { property: undefined, message: "", seed: last, seeds: count, seconds: secondsSpent() };
+  return { property: undefined, message: remark, seed: last, seeds: count, seconds: secondsSpent() };
 }
 
 async function run(

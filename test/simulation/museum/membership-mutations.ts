@@ -120,7 +120,6 @@ export const membershipMutations: readonly Mutation[] = [
   {
     name: "does-not-tell-members-that-left",
     themes: ["joint"],
-    rule: "design.md",
     faults: ["A4"],
     file: "raft/tracker/tracker.ts",
     search: "if (id !== this.#options.id) this.#addLeaver(progress, index);",

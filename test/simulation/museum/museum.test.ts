@@ -1,6 +1,9 @@
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { applyMutation } from "./apply-mutation.ts";
+import { isBrokenCode } from "./is-broken-code.ts";
 import { museum } from "./museum.ts";
 import { sourceOf } from "./mutation.ts";
 
@@ -19,5 +22,21 @@ describe("the bug museum", () => {
     expect(applyMutation(mutation, "a(); guard(); b();")).toBe("a();  b();");
     expect(() => applyMutation(mutation, "a();")).toThrow("occurs 0 times");
     expect(() => applyMutation(mutation, "guard(); guard();")).toThrow("occurs 2 times");
+  });
+
+  it.each([
+    ["op4: TypeError: Cannot read properties of undefined (reading 'id')", true],
+    ["r0 ended itself: internal: gone is not defined\nReferenceError: gone is not defined", true],
+    ["r0 ended itself: corruptLog: the log lacks entry 7", false],
+  ])("does not take an error of the language for a violation: %j", (message, isBroken) => {
+    expect(isBrokenCode({ message })).toBe(isBroken);
+  });
+
+  it("refuses a mistyped name, also beside one that matches", () => {
+    const program = fileURLToPath(new URL("run-museum.ts", import.meta.url));
+    const args = [program, "--list", "--only", "read-token", "votse"];
+    const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
+    expect(stderr).toContain("--only votse matches no mutation");
+    expect(status).toBe(64);
   });
 });

@@ -107,8 +107,8 @@ const guards: readonly Guard[] = [
     rule: "one at a time",
     faults: ["E8"],
     file: "plan/rolling-change.ts",
-    search: "if (weak.length > 0) {",
-    replace: "if (weak.length < 0) {",
+    search: "const weak = weakSlots(goal);",
+    replace: "const weak = weakSlots(goal).filter((index) => due.includes(index));",
   },
   {
     name: "forces-processes-off-nodes-that-may-come-back",

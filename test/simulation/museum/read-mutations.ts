@@ -14,7 +14,6 @@ export const readMutations: readonly Mutation[] = [
   {
     name: "read-joins-the-round-under-way",
     themes: ["reads"],
-    rule: "design.md",
     faults: ["A11"],
     file: "raft/read-index-state.ts",
     search: "this.#gathering.push(read);",

@@ -143,7 +143,6 @@ export const replicationMutations: readonly Mutation[] = [
   {
     name: "starts-with-a-commit-below-what-is-applied",
     themes: ["durability"],
-    rule: "design.md; start",
     faults: [],
     file: "raft/raft.ts",
     search: "const commit = higher(hardState.commit, appliedIndex);",

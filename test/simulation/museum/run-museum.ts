@@ -12,7 +12,7 @@ import { pickMutations } from "./pick-mutations.ts";
 
 const document = fileURLToPath(new URL("../../../docs/reference/museum.md", import.meta.url));
 
-const options = new Command("npm run museum --")
+const command = new Command("npm run museum --")
   .description(
     "Removes the guards of the production code one after another and shows that the simulator notices.\n" +
       "Ends with 1 when a mutation was not caught, with 64 on a wrong flag.",
@@ -29,20 +29,21 @@ const options = new Command("npm run museum --")
   .option("--write", "writes the results into docs/reference/museum.md, and the seeds for --quick")
   .option("--list", "lists the mutations")
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 64))
-  .parse()
-  .opts<{
-    only?: string[];
-    pick?: number;
-    by: string;
-    all?: boolean;
-    quick?: boolean;
-    seeds: number;
-    seconds: number;
-    firstSeed: number;
-    workers: number;
-    write?: boolean;
-    list?: boolean;
-  }>();
+  .parse();
+
+const options = command.opts<{
+  only?: string[];
+  pick?: number;
+  by: string;
+  all?: boolean;
+  quick?: boolean;
+  seeds: number;
+  seconds: number;
+  firstSeed: number;
+  workers: number;
+  write?: boolean;
+  list?: boolean;
+}>();
 
 const known = readKnownSeeds();
 
@@ -55,7 +56,12 @@ function chosen(): Mutation[] {
   const { quick, all, only } = options;
   const withCandidates = !quick && (all === true || only !== undefined);
   const caught = museum.filter(({ name }) => known[name] !== undefined);
-  return pickMutations(withCandidates ? museum : caught, options);
+  const offered = withCandidates ? museum : caught;
+  const unmatched = only?.find((part) => pickMutations(offered, { only: [part], by: "" }).length === 0);
+  if (unmatched !== undefined) {
+    command.error(`error: --only ${unmatched} matches no mutation; --list shows their names`);
+  }
+  return pickMutations(offered, options);
 }
 
 function limitsOf({ name }: Mutation): HuntLimits {
@@ -87,7 +93,6 @@ async function main(): Promise<void> {
     for (const { name, faults, file } of mutations) console.log([name, faults.join(","), file].join("\t"));
     return;
   }
-  if (mutations.length === 0) throw new Error("no mutation matches: see --list");
   const exhibits = await runAll(mutations);
   if (options.write) {
     writeFileSync(document, museumPage(exhibits, museum, readFileSync(document, "utf8")));

@@ -161,7 +161,7 @@ export class DisruptionRules {
     }
   }
 
-  /** The two cases of design.md, and claims of new members that never had a vote. */
+  /** A claim may be deleted if policy asks for it, its member never had a vote, or its data is lost or damaged. */
   deletingClaim(place: Place, basis: Basis): void {
     const { slot, claim, pod } = place;
     const { truth, losses, platform } = this.#parts;
