@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { specSchema } from "../../api/v1alpha1/spec-schema.ts";
 import { type ObserveParts, observe } from "./observe.ts";
 
-it("the silence of a slot begins again after each of its processes", async () => {
+it("a slot whose process has ended is silent since then, and not since an earlier outage", async () => {
   const resource = { metadata: { generation: 1 }, spec: specSchema.parse({}), status: {} };
   const kept = { resource, outages: new Map(), removed: new Map(), handovers: [] };
   const reportAt = async (nowMs: number, process?: object) => {

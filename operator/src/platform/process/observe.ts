@@ -145,7 +145,7 @@ function outageKey(replicas: ReplicaSet, index: number): string {
   return replicas.process(index)?.uid ?? `slot ${index}`;
 }
 
-/** The silence of a slot begins again with each process. */
+/** Removes outdated entries. Otherwise a slot whose process has ended would count as silent since an earlier outage. */
 function forgetEndedProcesses({ replicas, outages }: ObserveParts): void {
   const known = new Set(replicas.slots().map((index) => outageKey(replicas, index)));
   for (const key of outages.keys()) if (!known.has(key)) outages.delete(key);
