@@ -10,6 +10,7 @@ type Issue = z.core.$ZodIssue;
 const unusedFields = [
   "version",
   "image",
+  "clusterVersionMax",
   "imagePullPolicy",
   "imagePullSecrets",
   "storage.storageClassName",
@@ -22,6 +23,7 @@ const unusedFields = [
   "drains",
   "backup",
   "restoreFrom",
+  "recover",
   "tls",
   "access",
 ] as const;

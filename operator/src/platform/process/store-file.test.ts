@@ -93,6 +93,10 @@ test("invalid YAML, other types and other kinds are refused", () => {
 test("fields without an effect on one machine are accepted and listed", () => {
   const file = parseStoreFile(`${head}spec:\n  image: a\n  storage: { size: 1Gi, storageClassName: fast }\n`);
   expect(file.kind === "valid" && file.unused).toEqual(["spec.image", "spec.storage.storageClassName"]);
+  const other = parseStoreFile(
+    `${head}spec:\n  clusterVersionMax: 2\n  recover: { plan: 56a5aea2a8764c43-3-90412 }\n`,
+  );
+  expect(other.kind === "valid" && other.unused).toEqual(["spec.clusterVersionMax", "spec.recover"]);
 });
 
 test("scaling changes the number only, and keeps comments", () => {
