@@ -81,7 +81,9 @@ describe("lost data directories", { timeout: 240_000 }, () => {
       { timeoutMs: patienceMs },
     );
     expect(memberIds(folder().resource())).toEqual(memberIds(before));
-    expect((await folder().rstore("local", "status")).stdout).toMatch(/Degraded +True +MajorityLost/);
+    expect((await folder().rstore("local", "status")).stdout).toMatch(
+      /Degraded +True +MajorityLost.*rstore recover \S+replica-1 --in-place/,
+    );
     expect(second.output()).not.toMatch(/bootstrap cluster|add learners|replace /);
     for (const slot of [0, 2]) {
       removeDir(slot);

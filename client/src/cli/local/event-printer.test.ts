@@ -39,6 +39,17 @@ test("a missing leader is reported as trouble only after the store was ready", (
   expect(turn(false, [lost])).toBe("rstore | NotObserved: no member answered\n");
 });
 
+test("a lost majority is printed once, with only the advice of its message", () => {
+  const { printer, printed } = newPrinter();
+  const findings = [{ level: "trouble", reason: "MajorityLost", message: "lost. Put them back" }];
+  const resource = { metadata: { generation: 1 }, spec: { replicas: 3 }, status: {} };
+  const turn = (): void =>
+    printer.onTurn(resource as StoredResource, { findings, steps: [] } as unknown as Plan, {} as PlanInput);
+  turn();
+  turn();
+  expect(printed()).toBe("rstore | lost. Put them back\n");
+});
+
 test("lost connections between replicas are not printed while all replicas stop", () => {
   const { printer, printed } = newPrinter();
   const log = (slot: number, ...lines: readonly string[]): void => {

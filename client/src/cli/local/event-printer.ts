@@ -1,7 +1,6 @@
 import {
   isSettled,
   type LocalStoreEvents,
-  localCommand,
   type Plan,
   type PlanInput,
   type Ports,
@@ -31,13 +30,8 @@ function isAboutSlot(kind: Step["kind"]): boolean {
   return kind === "restartSlot" || kind === "resetMember" || kind === "deleteClaim";
 }
 
-/** Findings that the operator can't repair, and what the user can do. `wipe` is the command that deletes all data. */
-const adviceByReason: Readonly<Record<string, (wipe: string) => string>> = {
-  MajorityLost: (wipe) =>
-    `Put the deleted directories back, or save the data of one that is left with \`rstore recover\` (docs/guide/backup.md#go-on-on-hosts), or start over with \`${wipe}\``,
-  BootstrapMemberLost: (wipe) => `Put its directory back, or start over with \`${wipe}\``,
-  TwoClusters: () => "Move the directories of the other cluster away",
-};
+/** Findings that the operator can't repair. Their messages say what the user can do. */
+const alertReasons: ReadonlySet<string> = new Set(["MajorityLost", "BootstrapMemberLost", "TwoClusters"]);
 
 /** The line that follows the message of a log record `peer.lost`. */
 const peerLost = '    msgId: "peer.lost"';
@@ -131,8 +125,7 @@ export class EventPrinter implements LocalStoreEvents {
     for (const { level, reason, message } of findings) {
       present.add(message);
       if (this.#printed.has(message) || this.#steps.has(message)) continue;
-      const advice = adviceByReason[reason]?.(localCommand("wipe", this.#folder));
-      if (advice !== undefined) this.#output.printAlert(`${message}. ${advice}`);
+      if (alertReasons.has(reason)) this.#output.printAlert(message);
       // After every start it takes a moment until there is a leader.
       else if (reason === "NotObserved" && !this.#isReady) {
         this.#output.print("waiting until a majority of the replicas answers");

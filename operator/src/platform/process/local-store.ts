@@ -13,6 +13,7 @@ import type { StatusChange } from "../status-change.ts";
 import { StepOutdatedError } from "../step-outdated-error.ts";
 import { type ActContext, act } from "./act.ts";
 import type { KeeperFile } from "./keeper-file.ts";
+import { withLocalAdvice } from "./local-advice.ts";
 import { LocalCertificates } from "./local-certificates.ts";
 import { type Observation, observe } from "./observe.ts";
 import { ReplicaSet } from "./replica-set.ts";
@@ -166,7 +167,7 @@ export class LocalStore {
     if (!this.#running) return 0;
     const { input, version } = observation;
     this.#dropBlankOnNothing(input);
-    const planned = plan(input);
+    const planned = this.#plan(input);
     const isDone = await this.#carryOut(planned, observation);
     if (!this.#running) return 0;
     this.#replaceStatus({ ...statusFrom(input, planned, this.#resource.status), version });
@@ -174,6 +175,13 @@ export class LocalStore {
     if (!isDone || isFileFresh) return busyAgainMs;
     if (planned.steps.length > 0) return actedAgainMs;
     return Math.min(planned.requeueAfterSeconds > 2 ? idleAgainMs : busyAgainMs, idleAgainMs);
+  }
+
+  #plan(input: PlanInput): Plan {
+    const planned = plan(input);
+    const dataDir = (slot: number): string => this.#replicas.address(slot).dataDir;
+    const context = { folder: this.#options.folder, slots: input.slots, dataDir };
+    return { ...planned, findings: planned.findings.map((finding) => withLocalAdvice(finding, context)) };
   }
 
   /** Returns whether the file has just been written and has to be read again soon. */

@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { inputFromScenario, type Scenario } from "../../../testing/scenario.ts";
+import { plan } from "../../plan/plan.ts";
+import { withLocalAdvice } from "./local-advice.ts";
+
+/** The messages of the plan for slots that report `says`. */
+function adviceFor(says: readonly string[], scenario: Scenario): string {
+  const slots = says.map((text) => ({ says: text }));
+  const input = inputFromScenario({ spec: { replicas: says.length }, slots, ...scenario });
+  const context = { folder: "/s", slots: input.slots, dataDir: (slot: number) => `/s/replica-${slot}` };
+  const messages = plan(input).findings.map((finding) => withLocalAdvice(finding, context).message);
+  expect(messages.join("\n")).not.toMatch(/claim|volume|resource|pod|spec\.storage/);
+  return messages.join("\n");
+}
+
+function withVoters(ids: string): Scenario {
+  const state = {
+    role: "Follower",
+    caughtUp: true,
+    health: "Healthy",
+    since: "1970-01-01T02:30:00.000Z",
+  } as const;
+  return { status: { members: [...ids].map((id, slot) => ({ id, name: `r${slot}`, slot, ...state })) } };
+}
+
+const recovery =
+  "run `rstore recover /s/replica-2 --in-place` and the command that it prints, delete /s/status.json, and start";
+
+test("the advice for a lost majority recovers the directory that is left", () => {
+  const advice = adviceFor(["blank a2", "blank b2", "leaderless c"], withVoters("abc"));
+  expect(advice).toContain(recovery);
+  expect(advice).toContain("To delete all data, run `rstore local wipe --data /s`");
+});
+
+test("the advice for a lost majority is the same if the status was lost, too", () => {
+  const says = ["blank a", "blank b", "leaderless c 90000"];
+  expect(adviceFor(says, { status: { clusterId: null } } as unknown as Scenario)).toContain(recovery);
+});
+
+test("the advice for a lost majority compares the directories if several are left", () => {
+  const says = ["leaderless a", "blank b2", "blank c2", "blank d2", "leaderless e"];
+  expect(adviceFor(says, withVoters("abcde"))).toContain("`rstore recover /s/replica-0 /s/replica-4`");
+});
+
+test("the advice for a lost majority names no recovery if no directory is left", () => {
+  expect(adviceFor(["blank a2", "blank b2", "blank c2"], withVoters("abc"))).not.toContain("recover");
+});
+
+test("the advice for two clusters names the status, which may be all that is left of one", () => {
+  expect(adviceFor(["foreign x", "blank b", "blank c"], withVoters("abc"))).toContain(
+    "delete /s/status.json",
+  );
+});
+
+test("the advice for a lost first member names its directory", () => {
+  const status = { clusterId: null, bootstrap: { clusterId: "c1", memberId: "a" } };
+  expect(adviceFor(["blank a2"], { status } as unknown as Scenario)).toContain("put its directory back");
+});
+
+test("the advice for a full disk does not name the size of a volume", () => {
+  const advice = adviceFor(["no-room a"], { configuration: { voters: "a", leader: "a" } });
+  expect(advice).toContain("`rstore compact`), or remove other files from the disk");
+});
