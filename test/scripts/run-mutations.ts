@@ -48,10 +48,8 @@ interface Assertions {
 
 function main(): void {
   const scratch = mkdtempSync(join(tmpdir(), "rstore-mutations-"));
-  process.once("SIGINT", () => {
-    rmSync(scratch, { recursive: true, force: true });
-    process.exit(130);
-  });
+  // Ctrl-C ends the tests, and `suite` notices that. Without a listener this process would end and leave the copy.
+  process.on("SIGINT", () => {});
   try {
     prepare(scratch);
     process.exitCode = run(scratch);
@@ -71,16 +69,19 @@ function prepare(scratch: string): void {
 }
 
 function run(scratch: string): number {
+  const { only } = values;
+  const ofCore = museum.filter(({ file }) => file.startsWith("raft/"));
+  const unmatched = only?.find((part) => !ofCore.some(({ name }) => name.includes(part)));
+  if (unmatched !== undefined) {
+    console.error(`error: --only ${unmatched} matches no mutation of the core`);
+    return 64;
+  }
+  const chosen = ofCore.filter(({ name }) => only === undefined || only.some((part) => name.includes(part)));
   const unharmed = [...suite(scratch, "examples"), ...suite(scratch, "schedules")];
   if (unharmed.length > 0) {
     console.error(`the tests fail without any mutation: ${unharmed.join("; ")}`);
     return 2;
   }
-  const { only } = values;
-  const chosen = museum.filter(
-    ({ name, file }) =>
-      file.startsWith("raft/") && (only === undefined || only.some((part) => name.includes(part))),
-  );
   const missed: string[] = [];
   for (const mutation of chosen) {
     const [examples, schedules] = tryMutation(scratch, mutation);
@@ -126,6 +127,10 @@ function suite(scratch: string, kind: "examples" | "schedules"): Verdict {
     stdio: "ignore",
   });
   if (result.error !== undefined) return [`the tests did not end: ${result.error.message}`];
+  if (result.signal === "SIGINT" || result.status === 130) {
+    rmSync(scratch, { recursive: true, force: true });
+    process.exit(130);
+  }
   if (result.status === 0) return [];
   return failures(output);
 }
