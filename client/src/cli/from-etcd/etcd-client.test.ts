@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createSecureServer, createServer, type SecureServerOptions } from "node:http2";
+import { connect, createSecureServer, createServer, type SecureServerOptions } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -210,6 +210,12 @@ test("the error for a denied read names the certificate if there is no login", a
   const { certFile, keyFile } = await authority.issue("mover");
   const client = clientOf(await closedUrl(), { cert: certFile, key: keyFile });
   await expect(client.recover(denied, 0)).rejects.toThrow("the common name of --etcd-cert");
+});
+
+test("a call that waited for a connection reports only why the connection failed", async () => {
+  const session = connect(await closedUrl()).on("error", () => {});
+  const [error] = await once(session.request(), "error");
+  expect(problemOf(error)).toMatch(/^connect ECONNREFUSED \S+$/);
 });
 
 test("an answer of another cluster is refused", async () => {

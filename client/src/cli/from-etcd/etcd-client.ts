@@ -282,6 +282,9 @@ async function attemptAt<T>(
 export function problemOf(thrown: unknown): string {
   const { cause, rawMessage } = ConnectError.from(thrown);
   if (!(cause instanceof Error)) return rawMessage;
+  // Node.js wraps the error of a failed connection for each call that waited for it.
+  if ("code" in cause && cause.code === "ERR_HTTP2_STREAM_CANCEL" && cause.cause)
+    return problemOf(cause.cause);
   // TLS 1.2 has one alert for a missing client certificate and for no common cipher suite.
   if (/alert handshake failure/.test(cause.message)) return "it refuses the TLS handshake";
   // Go sends this alert for both ends of the validity period.
