@@ -200,7 +200,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     call: "LeaseLeases at a member without a leader",
     etcd: "lists the leases that the member knows",
-    rstore: "`request timed out`. With only this endpoint, `etcdctl lease list` retries for 8 minutes",
+    rstore:
+      "waits until the deadline of the call, or fails with `request timed out` if it has none. With only this endpoint, `etcdctl lease list` retries for 8 minutes",
     reason: "The list could have leases that have ended, and lack new ones.",
   },
   {
