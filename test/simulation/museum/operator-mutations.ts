@@ -1,6 +1,6 @@
 import type { Mutation } from "./mutation.ts";
 
-type Guard = Omit<Mutation, "root" | "themes">;
+type Guard = Omit<Mutation, "root">;
 
 /** Guards of the operator's plan and status. */
 const guards: readonly Guard[] = [
@@ -105,6 +105,7 @@ const guards: readonly Guard[] = [
   {
     name: "rolls-on-before-the-last-one-is-back",
     rule: "one at a time",
+    themes: ["rollouts"],
     faults: ["E8"],
     file: "plan/rolling-change.ts",
     search: "const weak = weakSlots(goal);",
@@ -159,7 +160,7 @@ const guards: readonly Guard[] = [
 ];
 
 export const operatorMutations: readonly Mutation[] = guards.map((guard) => ({
+  themes: ["operator"],
   ...guard,
   root: "operator",
-  themes: ["operator"],
 }));

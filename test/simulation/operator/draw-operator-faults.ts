@@ -80,11 +80,14 @@ const usualWeights: Readonly<Record<OperatorFaultKind, number>> = {
   "cut-operator": 1,
 };
 
+/** More than that of all other faults together. */
+const rolloutWeight = 20;
+
 /** The faults of an operator, its resource, nodes and volumes, ordered by time. */
 export function drawOperatorFaults(
   seed: number,
   shape: Shape,
-  { isShort = false }: DrawOptions,
+  { isShort = false, theme }: DrawOptions,
 ): PlannedFault[] {
   const random = new Random(seed, "operator faults");
   const gapMeanMs = random.pick(isShort ? [300, 800, 1500] : [500, 1500, 4000]);
@@ -94,6 +97,7 @@ export function drawOperatorFaults(
   const weights = Object.fromEntries(
     kinds.map((kind) => [kind, kind === "edit-replicas" || random.chance(share) ? usualWeights[kind] : 0]),
   ) as Record<OperatorFaultKind, number>;
+  if (theme === "rollouts") weights["edit-template"] = rolloutWeight;
   const draw: Draw = {
     random,
     shape,

@@ -20,7 +20,8 @@ export type Theme =
   | "transactions"
   | "leases"
   | "watches"
-  | "operator";
+  | "operator"
+  | "rollouts";
 
 export interface ThemeBend {
   /** The relative frequency if no theme was requested. */
@@ -49,6 +50,25 @@ const nervous = (_: Shape, random: Random): Partial<Shape> => {
 /** Keeps long logs, so that different logs are corrected in small steps and not by a snapshot. */
 const longLogs = ({ limits }: Shape, random: Random): Partial<Shape> => ({
   limits: { ...limits, logRetainedEntries: 20_000, appendMaxBytes: random.pick([1, 150, 1024 * 1024]) },
+});
+
+/** An operator manages the cluster. Nobody else changes the membership or resets removed members. */
+const managed = (sizes: readonly number[]): Omit<ThemeBend, "weight"> => ({
+  mix: { changeMembership: 0 },
+  // If its peers refuse a replica because of an old copy, the replica does not report it, so the operator would not
+  // replace it.
+  kinds: { "change-membership": 0, "replace-lost": 0, "old-copy": 0, crash: 2, wipe: 1 },
+  spare: [1, 3],
+  bend: (shape, random) => ({
+    ...nervous(shape, random),
+    members: random.pick(sizes),
+    operator: {
+      replaceAfterSeconds: random.pick([10, 30, 60]),
+      catchUpDeadlineSeconds: random.pick([15, 60, 300]),
+      whenScaled: random.pick(["Retain", "Delete"]),
+      attachable: random.chance(0.3),
+    },
+  }),
 });
 
 export const themes: Readonly<Record<Theme, ThemeBend>> = {
@@ -282,23 +302,7 @@ export const themes: Readonly<Record<Theme, ThemeBend>> = {
       },
     }),
   },
-  /** An operator manages the cluster. Nobody else changes the membership or resets removed members. */
-  operator: {
-    weight: 3,
-    mix: { changeMembership: 0 },
-    // If its peers refuse a replica because of an old copy, the replica does not report it, so the operator would not
-    // replace it.
-    kinds: { "change-membership": 0, "replace-lost": 0, "old-copy": 0, crash: 2, wipe: 1 },
-    spare: [1, 3],
-    bend: (shape, random) => ({
-      ...nervous(shape, random),
-      members: random.pick([1, 2, 3, 3, 3, 3, 4, 5]),
-      operator: {
-        replaceAfterSeconds: random.pick([10, 30, 60]),
-        catchUpDeadlineSeconds: random.pick([15, 60, 300]),
-        whenScaled: random.pick(["Retain", "Delete"]),
-        attachable: random.chance(0.3),
-      },
-    }),
-  },
+  operator: { ...managed([1, 2, 3, 3, 3, 3, 4, 5]), weight: 3 },
+  /** Many changes of the template, in a store that keeps its majority without two members. Only on request. */
+  rollouts: { ...managed([5]), weight: 0 },
 };
