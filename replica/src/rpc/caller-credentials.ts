@@ -48,7 +48,9 @@ export class CallerCredentials implements Credentials {
   get token(): string | undefined {
     const { token, authorization } = this.#headers;
     const value = token ?? authorization;
-    return typeof value === "string" && !basic.test(value) ? value.replace(/^Bearer +/i, "") : undefined;
+    if (typeof value !== "string" || basic.test(value)) return undefined;
+    // python-etcd3 sends the header twice, and a comma joins both values. etcd takes the first one.
+    return value.split(",", 1)[0]!.replace(/^Bearer +/i, "");
   }
 
   get password(): Credentials["password"] {

@@ -1,0 +1,10 @@
+import { expect, test } from "vitest";
+import { CallerCredentials } from "./caller-credentials.ts";
+
+test.each([
+  { token: "first, first" },
+  { token: "first, second" },
+  { authorization: "Bearer first, Bearer second" },
+])("the first token of a repeated header counts, as in etcd: %j", (headers) => {
+  expect(new CallerCredentials(headers, {}).token).toBe("first");
+});
