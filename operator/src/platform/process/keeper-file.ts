@@ -3,7 +3,6 @@ import { z } from "zod";
 import { readFileIfThere, writeFileDurably } from "./durable-file.ts";
 import { LocalError } from "./local-error.ts";
 import { slotsMax } from "./slot-address.ts";
-import { localCommand } from "./store-folder.ts";
 
 const port = z.number().int().min(1).max(65_535);
 
@@ -36,7 +35,7 @@ export function readKeeperFile(folder: string): KeeperFile | undefined {
   try {
     return schema.parse(JSON.parse(text));
   } catch (cause) {
-    const message = `${path} can't be read: restore it, or delete the cluster with "${localCommand("wipe", folder)}"`;
+    const message = `${path} can't be read: restore it, or delete it and start the store with the ports that it had, and with --tls if it had TLS. The data stays`;
     throw new LocalError(message, { cause });
   }
 }
