@@ -161,7 +161,7 @@ describe("rstore local up", { timeout: 180_000 }, () => {
   it("`down` stops the cluster from another process; `wipe` deletes everything, but not while the cluster runs", async () => {
     const run = folder().up("--replicas", "1");
     await run.saw("rstore is ready");
-    expect((await folder().rstore("local", "wipe", "--yes")).stderr).toMatch(/already running in/);
+    expect((await folder().rstore("local", "wipe", "--yes")).stderr).toMatch(/is still running/);
     expect((await folder().rstore("local", "down")).stdout).toBe("ended\n");
     expect(await run.exited).toBe(0);
     expect((await folder().rstore("local", "down")).stdout).toBe("no local cluster is running here\n");

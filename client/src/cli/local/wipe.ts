@@ -1,7 +1,10 @@
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import {
+  DirectoryHeldError,
+  type DirectoryLock,
   LocalError,
+  localCommand,
   lockDirectory,
   removeDeletedClaims,
   storeFiles,
@@ -16,7 +19,7 @@ export function wipe(data: string, io: CliIo): string {
   if (!files.some((path) => existsSync(path))) {
     throw new LocalError(`there is no local cluster in ${folder}: name its folder with --data`);
   }
-  const lock = lockDirectory(folder);
+  const lock = lockStopped(folder);
   try {
     // An earlier version numbered the folders from 1.
     for (let slot = 0; slot <= 9; slot++) {
@@ -28,4 +31,14 @@ export function wipe(data: string, io: CliIo): string {
     lock.release();
   }
   return folder;
+}
+
+function lockStopped(folder: string): DirectoryLock {
+  try {
+    return lockDirectory(folder);
+  } catch (cause) {
+    if (!(cause instanceof DirectoryHeldError)) throw cause;
+    const message = `the cluster in ${folder} is still running: stop it with Ctrl-C or "${localCommand("down", folder)}", and repeat this command`;
+    throw new LocalError(message, { cause });
+  }
 }

@@ -29,7 +29,7 @@ const recovery =
 test("the advice for a lost majority recovers the directory that is left", () => {
   const advice = adviceFor(["blank a2", "blank b2", "leaderless c"], withVoters("abc"));
   expect(advice).toContain(recovery);
-  expect(advice).toContain("To delete all data, run `rstore local wipe --data /s`");
+  expect(advice).toContain("To delete all data, stop the store and run `rstore local wipe --data /s`");
 });
 
 test("the advice for a lost majority is the same if the status was lost, too", () => {

@@ -66,5 +66,5 @@ function adoptDirectories(folder: string): string {
 }
 
 function startOver(folder: string): string {
-  return `To delete all data, run \`${localCommand("wipe", folder)}\``;
+  return `To delete all data, stop the store and run \`${localCommand("wipe", folder)}\``;
 }
