@@ -1,7 +1,7 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import { idText, type Reason, RstoreError } from "@rstore/client";
 import type { ShardedKeys } from "./sharded-keys.ts";
-import { keyFromPath, readValue, showBytes, showValue } from "./values.ts";
+import { keyFromPath, readForm, readValue, showBytes, showValue } from "./values.ts";
 
 const statuses: Partial<Record<Reason, number>> = {
   "invalid-argument": 400,
@@ -57,8 +57,9 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const shownKey = showBytes(key, "key");
   const missing = json(404, { error: "Key not found", ...shownKey });
   const parameters = new URLSearchParams(query);
+  const fields = method === "DELETE" ? (await readForm(request)).keys() : [];
   const foreign =
-    [...parameters.keys()].find((name) => foreignParameters.test(name)) ??
+    [...parameters.keys(), ...fields].find((name) => foreignParameters.test(name)) ??
     Object.keys(request.headers).find((name) => foreignHeaders.test(name));
   if (foreign !== undefined && (method === "PUT" || method === "DELETE")) {
     const message = `${foreign} is not supported: this route writes one whole key, without conditions`;

@@ -17,6 +17,22 @@ export function keyFromPath(encoded: string): Uint8Array {
 
 /** The body. It must be JSON unless its content type is another one. */
 export async function readValue(request: IncomingMessage): Promise<Uint8Array> {
+  const value = await readBody(request);
+  const type = (request.headers["content-type"] ?? curlDefaultType).split(";", 1)[0]!.trim().toLowerCase();
+  if (type !== curlDefaultType && type !== "application/json" && !type.endsWith("+json")) return value;
+  const text = textFromUtf8(value)?.replace(/^\uFEFF/, "");
+  if (text !== undefined && isJson(text)) return Buffer.from(text);
+  const hint = '"Alice" with quotes is JSON; other bytes need another content type, such as text/plain';
+  throw new RstoreError("invalid-argument", `the body is not JSON: ${hint}`);
+}
+
+/** The fields that `curl -d` sends. */
+export async function readForm(request: IncomingMessage): Promise<URLSearchParams> {
+  const isForm = request.headers["content-type"]?.startsWith(curlDefaultType) === true;
+  return new URLSearchParams(isForm ? (await readBody(request)).toString() : "");
+}
+
+async function readBody(request: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
@@ -24,13 +40,7 @@ export async function readValue(request: IncomingMessage): Promise<Uint8Array> {
     if (length > bodyMaxBytes) throw new RstoreError("too-large", `a body has at most ${bodyMaxBytes} bytes`);
     chunks.push(chunk);
   }
-  const value = Buffer.concat(chunks);
-  const type = (request.headers["content-type"] ?? curlDefaultType).split(";", 1)[0]!.trim().toLowerCase();
-  if (type !== curlDefaultType && type !== "application/json" && !type.endsWith("+json")) return value;
-  const text = textFromUtf8(value)?.replace(/^\uFEFF/, "");
-  if (text !== undefined && isJson(text)) return Buffer.from(text);
-  const hint = '"Alice" with quotes is JSON; other bytes need another content type, such as text/plain';
-  throw new RstoreError("invalid-argument", `the body is not JSON: ${hint}`);
+  return Buffer.concat(chunks);
 }
 
 /** Text as a string, and other bytes as base64. */

@@ -213,6 +213,17 @@ describe.each([
     },
   );
 
+  it("refuse a delete with a condition in its form, and ignore other fields", async () => {
+    await json("PUT", "/key/a", "1");
+    const deleteWith = (form: string) =>
+      json("DELETE", "/key/a", form, "application/x-www-form-urlencoded", {
+        "content-length": `${form.length}`,
+      });
+    const refused = { status: 400, body: { subject: "body", outcome: "not-applied" } };
+    expect(await deleteWith("prevIndex=7")).toMatchObject(refused);
+    expect((await deleteWith("note=old")).status).toBe(200);
+  });
+
   it.each([
     ["if-none-match", "*"],
     ["if-match", '"7"'],

@@ -172,6 +172,10 @@ export class PlainRoutes {
   async #deleteKey(call: PlainCall): Promise<PlainAnswer> {
     const { key, query, options } = call;
     refuseForeign(call);
+    if (contentType(call.request) === curlDefaultType) {
+      const form = Buffer.from(await readBody(call, this.#options.limits)).toString();
+      refuseForeignParameters("body", new URLSearchParams(form));
+    }
     const forward = flagFrom(query, "forward", true);
     const request = create(DeleteRequestSchema, { key });
     const { header, deleted } = await this.#options.calls.delete(request, options, forward);
@@ -213,8 +217,12 @@ function keyNotFound(key: Uint8Array): PlainAnswer {
 }
 
 /** A body without a content type is JSON too. */
+function contentType(request: NodeRequest): string {
+  return (request.headers["content-type"] ?? "application/json").split(";", 1)[0]!.trim().toLowerCase();
+}
+
 function takesJson(request: NodeRequest): boolean {
-  const type = (request.headers["content-type"] ?? "application/json").split(";", 1)[0]!.trim().toLowerCase();
+  const type = contentType(request);
   return type === "application/json" || type === curlDefaultType || type.endsWith("+json");
 }
 
@@ -241,10 +249,14 @@ function refuseForeign({ query, request }: PlainCall): void {
   if (header !== undefined) {
     throw invalidField(header, "is not supported: this route writes a whole key, without conditions");
   }
-  const name = foreign.find((known) => query.has(known));
+  refuseForeignParameters("query", query);
+}
+
+function refuseForeignParameters(subject: "query" | "body", parameters: URLSearchParams): void {
+  const name = foreign.find((known) => parameters.has(known));
   if (name === undefined) return;
   throw invalidField(
-    "query",
+    subject,
     `has the parameter ${name} of another store: this route writes one key, without conditions`,
   );
 }

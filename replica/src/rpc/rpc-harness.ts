@@ -71,7 +71,9 @@ export function rawCall(
   body: Uint8Array,
 ): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
-    const stream = session.request({ ":method": "POST", ":path": path, ...headers });
+    // By default Node ends a GET or a DELETE with its headers.
+    const options = body.length > 0 ? { endStream: false } : {};
+    const stream = session.request({ ":method": "POST", ":path": path, ...headers }, options);
     let status = 0;
     let responseHeaders: IncomingHttpHeaders = {};
     let trailers: IncomingHttpHeaders = {};
