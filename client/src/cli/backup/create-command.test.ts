@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,6 +35,39 @@ test("after a change of the encryption key, the next backup is a full copy", asy
   expect(afterRevision).toBe(0);
   expect(stderr).toContain("is encrypted with another key: no increment can follow it");
   expect(await backUp("2")).toMatchObject({ afterRevision: 50, stderr: "" });
+});
+
+describe("a full copy that is a link without its target", () => {
+  /** A folder with such a link, and an increment that follows it. */
+  async function placeWithLink() {
+    const folder = mkdtempSync(join(tmpdir(), "rstore-link-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const { url } = await replica({ readBackup });
+    const backup = (command: string, ...flags: string[]) =>
+      runCli(["--endpoints", url, "-o", "json", "backup", command, folder, ...flags]);
+    await backup("create");
+    const [copy] = readdirSync(folder);
+    await backup("create", "--incremental");
+    rmSync(join(folder, copy!));
+    symlinkSync("unmounted", join(folder, copy!));
+    return { folder, backup };
+  }
+
+  test("is not continued by increments", async () => {
+    const { backup } = await placeWithLink();
+    expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 0 });
+    expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 50 });
+  });
+
+  test("does not let --keep delete the copy before it", async () => {
+    const { folder, backup } = await placeWithLink();
+    writeFileSync(join(folder, "00000000000000c1-0000000000000010-full-20200101T000000.000Z.backup"), "");
+    symlinkSync(
+      "unmounted",
+      join(folder, "00000000000000c1-0000000000000020-full-20200102T000000.000Z.backup"),
+    );
+    expect(JSON.parse((await backup("delete", "--keep", "1d")).stdout)).toEqual({ deleted: [] });
+  });
 });
 
 test("a serializable backup of a member without a leader says that it may be old", async () => {

@@ -20,10 +20,10 @@ export function outdated(entries: readonly BackupEntry[], sinceMs: number): read
   const newestMs = new Map<string, number>();
   const bases = new Map<string, BackupEntry>();
   for (const entry of [...entries].sort(compare)) {
-    const { clusterId, afterRevision, timeMs } = entry;
+    const { clusterId, afterRevision, timeMs, isBrokenLink } = entry;
     const reachedMs = Math.max(timeMs, newestMs.get(clusterId) ?? timeMs);
     newestMs.set(clusterId, reachedMs);
-    if (afterRevision === 0 && reachedMs <= sinceMs) bases.set(clusterId, entry);
+    if (afterRevision === 0 && !isBrokenLink && reachedMs <= sinceMs) bases.set(clusterId, entry);
   }
   return entries.filter((entry) => {
     const base = bases.get(entry.clusterId);

@@ -55,7 +55,9 @@ export function newestReached(entries: readonly BackupEntry[], place: string): r
   return [...clusters]
     .map((clusterId) => backupsOf(entries, clusterId))
     .filter((own) => own.some(({ afterRevision }) => afterRevision === 0))
-    .map((own) => planRestore(own, place).files.at(-1)!)
+    .map((own) => planRestore(own, place).files)
+    .filter((files) => !files.some(({ isBrokenLink }) => isBrokenLink))
+    .map((files) => files.at(-1)!)
     .sort((a, b) => b.timeMs - a.timeMs);
 }
 

@@ -37,7 +37,8 @@ export class FolderTarget implements BackupTarget {
         if (cause.code === "ENOENT") return lstat(path).catch(() => undefined);
         throw new BackupError(`${path} can't be read: ${cause.message}`, { cause });
       });
-      if (found !== undefined) entries.push({ ...entry, bytes: found.size });
+      if (found?.isSymbolicLink()) entries.push({ ...entry, isBrokenLink: true });
+      else if (found !== undefined) entries.push({ ...entry, bytes: found.size });
     }
     return entries;
   }
