@@ -122,7 +122,11 @@ async function atGivenPeer<T>(call: Promise<T>): Promise<T> {
   } catch (error) {
     if (!(error instanceof RstoreError)) throw error;
     if (error.reason !== "unimplemented" && !isPeerPortUnreached(error)) throw error;
-    const message = `${error.message}; give the URL of a replica's peer port, 4101 by default`;
+    const advice =
+      error.reason === "unimplemented"
+        ? "give the URL of a replica's peer port, 4101 by default"
+        : "check that this is a replica's peer port, 4101 by default, that the replica runs, and that no firewall blocks this host";
+    const message = `${error.message}; ${advice}`;
     throw new CliError(exitCodeFrom(error), message, { cause: error });
   }
 }

@@ -340,13 +340,13 @@ test("reset is sent to a removed member, but never to a present one", async () =
 });
 
 test.each(["member add", "bootstrap", "reset"])(
-  "%s with a wrong peer URL explains which URL is needed",
+  "%s at a peer URL that it does not reach names a wrong URL and a firewall as causes",
   async (words) => {
     const argv = ["--endpoints", leader.url, "--timeout", "200ms", ...words.split(" ")];
     const refused = await runCli([...argv, "--peer-url", "http://127.0.0.1:1"]);
     expect(refused).toMatchObject({
       code: 6,
-      stderr: expect.stringContaining("a replica's peer port, 4101"),
+      stderr: expect.stringMatching(/a replica's peer port, 4101.*firewall/),
     });
     expect(refused.stderr).not.toContain("--endpoints");
   },
