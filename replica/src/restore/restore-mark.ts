@@ -72,6 +72,11 @@ async function empty(directory: string): Promise<void> {
     const message = `${directory} is not empty: a restore needs an empty data directory, and leaves the data of an existing store as it is`;
     throw new FatalError("wrongDirectory", message);
   }
+  const foreign = foreignName(directory, names);
+  if (foreign !== undefined) {
+    const message = `${directory} has an unfinished restore, and also "${foreign}": move that away, and run the command again`;
+    throw new FatalError("wrongDirectory", message);
+  }
   if (names.length > 0) await removeRemains(directory, names);
   else await writeMark(directory);
 }
@@ -103,13 +108,18 @@ async function removeRemains(directory: string, names: readonly string[]): Promi
   }
 }
 
+/** The first name that neither a restore nor a blank replica creates. */
+function foreignName(directory: string, names: readonly string[]): string | undefined {
+  const { superblock, lock, raft, log, store, snapshots, reserve } = layoutOf(directory);
+  const known = [superblock, lock, raft, log, store, snapshots, reserve].map((path) => basename(path));
+  return names.find((name) => name !== NAME && !known.includes(name));
+}
+
 /** Whether the directory is empty, or has only the files of a replica that has never heard of a cluster. */
 async function isBlank(directory: string, names: readonly string[]): Promise<boolean> {
   if (names.length === 0) return true;
-  const { superblock, lock, raft, log, store, snapshots, reserve } = layoutOf(directory);
-  const known = [superblock, lock, raft, log, store, snapshots, reserve].map((path) => basename(path));
-  if (names.some((name) => !known.includes(name))) return false;
-  const found = await readSuperblock(systemMachine.files, superblock);
+  if (foreignName(directory, names) !== undefined) return false;
+  const found = await readSuperblock(systemMachine.files, layoutOf(directory).superblock);
   if (found.kind !== "found") return false;
   const { clusterId, term, commit } = found.superblock;
   return clusterId === 0n && term === 0n && commit === 0n;

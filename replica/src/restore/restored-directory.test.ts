@@ -50,7 +50,7 @@ test.each([true, false])(
   },
 );
 
-test("no replica starts on an unfinished restore, and only a later restore removes it", async () => {
+test("no replica starts on an unfinished restore, and a later restore removes it but no other files", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), "rstore-restored-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const config = { dataDir, name: "a", peerAdvertise: "http://a:4101", clientAdvertise: "http://a:4001" };
@@ -61,6 +61,10 @@ test("no replica starts on an unfinished restore, and only a later restore remov
   await expect(RestoredDirectory.create(config, failed)).rejects.toThrow("is in use by another process");
   expect(existsSync(join(dataDir, "superblock"))).toBe(true);
   await first.abort();
+
+  writeFileSync(join(dataDir, "only.backup"), "");
+  await expect(RestoredDirectory.create(config, failed)).rejects.toThrow('and also "only.backup"');
+  rmSync(join(dataDir, "only.backup"));
 
   const second = await RestoredDirectory.create(config, failed);
   expect(second.memberId).not.toBe(first.memberId);
