@@ -107,7 +107,7 @@ export async function openRaft(context: OpenContext, found: KnownSuperblock): Pr
   try {
     environment = openEnvironment(context, "raft", layout.raftFile);
   } catch (cause) {
-    if (fresh) throw cause;
+    if (fresh || cause instanceof FatalError) throw cause;
     throw corrupt(`the data file cannot be opened (${(cause as Error).message})`, cause);
   }
   try {

@@ -1,6 +1,7 @@
 import { type Database, open, type RootDatabase, type Transaction } from "lmdb";
 import { assert } from "../../assert.ts";
 import type { EngineRange, EngineTable, EngineView, TableEngine } from "../machine.types.ts";
+import { expectAddressSpace } from "./address-space.ts";
 import { withCode } from "./copy-error.ts";
 import { withLockTableInMemory } from "./lock-table.ts";
 
@@ -22,6 +23,7 @@ export class LmdbEngine implements TableEngine {
 
   /** Throws errors of LMDB. Mapping trusts the file, so it must have been checked before. */
   constructor(file: string, tables: readonly string[]) {
+    expectAddressSpace(mapBytes);
     const settings = {
       ...encodings,
       path: file,

@@ -1,0 +1,27 @@
+import { readFileSync } from "node:fs";
+import { FatalError } from "../../errors.ts";
+
+/**
+ * Throws if a limit of the process leaves no room for a mapping of this size. lmdb-js would end the process with SIGSEGV.
+ * Only Linux shows the limit.
+ */
+export function expectAddressSpace(bytes: number): void {
+  const limit = numberIn("/proc/self/limits", /^Max address space +(\d+)/m);
+  if (limit === undefined) return;
+  const usedKiB = numberIn("/proc/self/status", /^VmSize:\s+(\d+)/m) ?? 0;
+  if (usedKiB * 1024 + bytes <= limit) return;
+  const gib = (size: number): string => `${Math.round(size / 1024 ** 3)} GiB`;
+  throw new FatalError(
+    "invalidConfiguration",
+    `the address space of the process is limited to ${gib(limit)}, and each open data file needs ${gib(bytes)} of it (not of memory): remove the limit of "ulimit -v", or LimitAS in a systemd unit`,
+  );
+}
+
+function numberIn(file: string, pattern: RegExp): number | undefined {
+  try {
+    const digits = pattern.exec(readFileSync(file, "utf8"))?.[1];
+    return digits === undefined ? undefined : Number(digits);
+  } catch {
+    return undefined;
+  }
+}
