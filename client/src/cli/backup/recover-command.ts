@@ -158,7 +158,7 @@ async function planText({ id, chosen, survivors }: RecoveryPlan, { inPlace }: Re
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
-    `Whatever members ${lost.join(" and ")} acknowledged after that is lost, and nobody can say what it was.`,
+    `Whatever members ${new Intl.ListFormat("en-GB").format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
     "If one of their disks can be brought back, do that instead. Otherwise make sure that they never start again, and run",
     `  $ rstore recover ${survivors.map(({ dataDir }) => dataDir).join(" ")} ${destination} --confirm ${id}`,
   ].join("\n");
