@@ -128,6 +128,7 @@ const guards: readonly Guard[] = [
   },
   {
     name: "marks-a-newcomer-as-the-voter-that-it-replaces",
+    themes: ["drains"],
     faults: ["E19"],
     file: "plan/budget.ts",
     search: ".filter((id) => isThere(view, id))",

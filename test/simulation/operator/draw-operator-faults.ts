@@ -83,6 +83,9 @@ const usualWeights: Readonly<Record<OperatorFaultKind, number>> = {
 /** More than that of all other faults together. */
 const rolloutWeight = 20;
 
+/** Shorter than the time for which a newcomer is ready and has no vote yet. */
+const DRAIN_RETRY_MS = 25;
+
 /** The faults of an operator, its resource, nodes and volumes, ordered by time. */
 export function drawOperatorFaults(
   seed: number,
@@ -90,6 +93,7 @@ export function drawOperatorFaults(
   { isShort = false, theme }: DrawOptions,
 ): PlannedFault[] {
   const random = new Random(seed, "operator faults");
+  if (theme === "drains") return drawDrain(random, shape);
   const gapMeanMs = random.pick(isShort ? [300, 800, 1500] : [500, 1500, 4000]);
   const lastMeanMs = random.pick([300, 1000, 3000]);
   const share = random.pick([0.3, 0.6, 1]);
@@ -109,4 +113,16 @@ export function drawOperatorFaults(
     if (atMs >= shape.durationMs) return faults;
     faults.push({ atMs, fault: operatorFaultDrawers[pickWeighted(random, weights)](draw) });
   }
+}
+
+/** A claim is deleted. From then on, the eviction of another member is tried again and again. */
+function drawDrain(random: Random, { members, durationMs }: Shape): PlannedFault[] {
+  const lost = random.between(0, members - 1);
+  const drained = (lost + random.between(1, members - 1)) % members;
+  const startMs = random.between(Math.round(durationMs / 4), Math.round(durationMs / 2));
+  const faults: PlannedFault[] = [{ atMs: startMs, fault: { kind: "delete-claim", slot: lost, withPod: true } }];
+  for (let atMs = startMs + DRAIN_RETRY_MS; atMs < durationMs; atMs += DRAIN_RETRY_MS) {
+    faults.push({ atMs, fault: { kind: "evict-pod", slot: drained } });
+  }
+  return faults;
 }

@@ -21,7 +21,8 @@ export type Theme =
   | "leases"
   | "watches"
   | "operator"
-  | "rollouts";
+  | "rollouts"
+  | "drains";
 
 export interface ThemeBend {
   /** The relative frequency if no theme was requested. */
@@ -305,4 +306,6 @@ export const themes: Readonly<Record<Theme, ThemeBend>> = {
   operator: { ...managed([1, 2, 3, 3, 3, 3, 4, 5]), weight: 3 },
   /** Many changes of the template, in a store that keeps its majority without two members. Only on request. */
   rollouts: { ...managed([5]), weight: 0 },
+  /** A member loses its claim, and a drain tries to evict another one until the budget allows it. Only on request. */
+  drains: { ...managed([3]), weight: 0 },
 };
