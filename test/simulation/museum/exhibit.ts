@@ -10,8 +10,8 @@ const mutatedSource = new URL("mutated-source.ts", import.meta.url).href;
 export interface HuntLimits {
   /** Tried in this order. */
   readonly seeds: readonly number[];
-  /** CPU time. */
-  readonly seconds: number;
+  /** CPU time. Undefined: no limit. */
+  readonly seconds: number | undefined;
 }
 
 export interface Exhibit {
@@ -19,11 +19,8 @@ export interface Exhibit {
   readonly caught: Catch;
 }
 
-/**
- * A run that hangs within an event can't end itself, so its process is killed. On a busy machine a process may get only
- * a tenth of a core.
- */
-const KILLED_AFTER = { factor: 10, seconds: 60 };
+/** A run that hangs within an event can't end itself, so its process is killed. */
+const RUN_TIMEOUT_MS = 5 * 60_000;
 
 /** Searches for a violation with this mutation, in a separate process. */
 export async function exhibit(mutation: Mutation, limits: HuntLimits): Promise<Exhibit> {
@@ -45,19 +42,22 @@ function huntFor(name: string, request: HuntRequest): Promise<Catch> {
   child.stderr.on("data", (chunk: Buffer) => {
     errors = (errors + chunk.toString()).slice(-2000);
   });
-  const killMs = (request.seconds * KILLED_AFTER.factor + KILLED_AFTER.seconds) * 1000;
-  const timer = setTimeout(() => child.kill("SIGKILL"), killMs);
+  const timer = setTimeout(() => child.kill("SIGKILL"), RUN_TIMEOUT_MS);
+  child.stdout.on("data", () => timer.refresh());
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code, signal) => {
       clearTimeout(timer);
       // The code under test may print lines, too.
       if (code === 0) return resolve(JSON.parse(output.trimEnd().split("\n").at(-1)!) as Catch);
-      if (signal !== "SIGKILL") {
+      if (!child.killed) {
         return reject(new Error(`the hunt for ${name} ended with ${signal ?? code}: ${errors}`));
       }
-      const message = `killed after ${killMs / 1000} s`;
-      resolve({ property: undefined, message, seed: 0, seeds: 0, seconds: killMs / 1000 });
+      const begun = [...output.matchAll(/^seed (\d+)$/gm)];
+      const seed = Number(begun.at(-1)?.[1] ?? 0);
+      const seconds = RUN_TIMEOUT_MS / 1000;
+      const message = `the run of seed ${seed} did not end within ${seconds} s`;
+      resolve({ property: undefined, message, seed, seeds: begun.length, seconds });
     });
   });
 }

@@ -12,8 +12,8 @@ import { isBrokenCode } from "./is-broken-code.ts";
 
 export interface HuntRequest {
   readonly seeds: readonly number[];
-  /** CPU time, which does not depend on other load of the machine. */
-  readonly seconds: number;
+  /** CPU time, which does not depend on other load of the machine. Undefined: no limit. */
+  readonly seconds: number | undefined;
   readonly themes: readonly Theme[];
   readonly isSafetyOnly: boolean;
 }
@@ -40,7 +40,9 @@ async function hunt({ seeds, seconds, themes, isSafetyOnly }: HuntRequest): Prom
   let last = 0;
   let remark = "";
   for (const seed of seeds) {
-    if (secondsSpent() >= seconds) break;
+    if (seconds !== undefined && secondsSpent() >= seconds) break;
+    // Shows the museum that the previous run has ended.
+    console.log(`seed ${seed}`);
     last = seed;
     count += 1;
     const violation = await run(seed, themes[seed % themes.length], isSafetyOnly);

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import type { Exhibit } from "./exhibit.ts";
-import { quickSeeds, withExhibits } from "./known-seeds.ts";
+import { quickLimits, withExhibits } from "./known-seeds.ts";
 
 const exhibit = (name: string, property: string | undefined, seed: number): Exhibit => ({
   mutation: { name, faults: [], file: "a.ts", search: "a", replace: "" },
   caught: { property, message: "", seed, seeds: 3, seconds: 1 },
 });
 
-test("a quick search tries the known seed first, and then a limited number of others", () => {
-  const seeds = quickSeeds({ seed: 77, seeds: 3 }, 1);
-  expect(seeds?.slice(0, 3)).toEqual([77, 1, 2]);
-  expect(seeds?.length).toBeGreaterThanOrEqual(300);
-  expect(quickSeeds({ seed: 77, seeds: 100 }, 1)?.length).toBe(3001);
-  expect(quickSeeds(undefined, 1)).toBeUndefined();
+test("a quick search tries the known seed first, and then a limited number of others for as long as they take", () => {
+  const { seeds, seconds } = quickLimits({ seed: 77, seeds: 3 }, 1);
+  expect(seeds.slice(0, 3)).toEqual([77, 1, 2]);
+  expect(seeds.length).toBeGreaterThanOrEqual(300);
+  expect(seconds).toBeUndefined();
+  expect(quickLimits({ seed: 77, seeds: 100 }, 1).seeds.length).toBe(3001);
 });
 
 test("new results replace the known seeds, and an undetected mutation has no known seed any more", () => {

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import type { Exhibit } from "./exhibit.ts";
+import type { Exhibit, HuntLimits } from "./exhibit.ts";
 
 const path = new URL("known-seeds.json", import.meta.url);
 
@@ -41,11 +41,13 @@ const PATIENCE = 30;
 const LEAST = 300;
 
 /**
- * The seeds for a quick search, in order: the known seed, then others. The number is sufficient to find an easy
- * mutation on a machine of any speed. Undefined if the mutation was never detected, so a quick search is pointless.
+ * The limits of a quick search: the known seed, then others. There is no limit of time, so the result does not depend
+ * on the speed of the machine.
  */
-export function quickSeeds(known: KnownSeed | undefined, firstSeed: number): number[] | undefined {
-  if (known === undefined) return undefined;
+export function quickLimits(known: KnownSeed, firstSeed: number): HuntLimits {
   const most = Math.max(LEAST, known.seeds * PATIENCE);
-  return [known.seed, ...Array.from({ length: most }, (_, i) => firstSeed + i)];
+  return {
+    seeds: [known.seed, ...Array.from({ length: most }, (_, i) => firstSeed + i)],
+    seconds: undefined,
+  };
 }

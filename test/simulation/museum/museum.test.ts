@@ -32,11 +32,20 @@ describe("the bug museum", () => {
     expect(isBrokenCode({ message })).toBe(isBroken);
   });
 
-  it("refuses a mistyped name, also beside one that matches", () => {
-    const program = fileURLToPath(new URL("run-museum.ts", import.meta.url));
-    const args = [program, "--list", "--only", "read-token", "votse"];
-    const { status, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
-    expect(stderr).toContain("--only votse matches no mutation");
+  it.each([
+    ["run-museum.ts", "--list --only read-token votse", "--only votse matches no mutation"],
+    ["run-museum.ts", "--list --only chunk-without-its-checksum", "is left to the tests of its package"],
+    ["run-museum.ts", "--list --quick --seconds 5", "cannot be used with"],
+    ["../../scripts/run-mutations.ts", "--only read-token votse", "--only votse matches no mutation"],
+    ["../../scripts/run-mutations.ts", "--only votse --only read-token", "--only votse matches no mutation"],
+    ["../../scripts/run-mutations.ts", "--onyl votes", "unknown option '--onyl'"],
+    ["../../scripts/run-mutations.ts", "--seconds 30s", "use a whole number"],
+  ])("%s refuses %s", (path, args, message) => {
+    const program = fileURLToPath(new URL(path, import.meta.url));
+    const { status, stderr } = spawnSync(process.execPath, [program, ...args.split(" ")], {
+      encoding: "utf8",
+    });
+    expect(stderr).toContain(message);
     expect(status).toBe(64);
   });
 });

@@ -2,13 +2,14 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, Option } from "commander";
 import { type Exhibit, exhibit, type HuntLimits } from "./exhibit.ts";
 import { museumPage } from "./exhibit-table.ts";
-import { quickSeeds, readKnownSeeds, writeKnownSeeds } from "./known-seeds.ts";
+import { quickLimits, readKnownSeeds, writeKnownSeeds } from "./known-seeds.ts";
 import { museum } from "./museum.ts";
 import type { Mutation } from "./mutation.ts";
 import { pickMutations } from "./pick-mutations.ts";
+import { wholeNumber } from "./whole-number.ts";
 
 const document = fileURLToPath(new URL("../../../docs/reference/museum.md", import.meta.url));
 
@@ -21,7 +22,12 @@ const command = new Command("npm run museum --")
   .option("--pick <n>", "so many of them, chosen by --by", wholeNumber)
   .option("--by <text>", "what chooses, such as a commit", "")
   .option("--all", "also those that no seed has caught yet; with --only they are there anyway")
-  .option("--quick", "each by its known seed or another; bounded by seeds")
+  .addOption(
+    new Option("--quick", "each by its known seed or another; bounded by seeds").conflicts([
+      "seeds",
+      "seconds",
+    ]),
+  )
   .option("--seeds <n>", "most seeds for each", wholeNumber, 500)
   .option("--seconds <n>", "most seconds of processor time for each", wholeNumber, 90)
   .option("--first-seed <n>", "where the seeds begin", wholeNumber, 1)
@@ -47,27 +53,28 @@ const options = command.opts<{
 
 const known = readKnownSeeds();
 
-function wholeNumber(text: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError("use a whole number above 0");
-  return Number(text);
-}
-
 function chosen(): Mutation[] {
   const { quick, all, only } = options;
   const withCandidates = !quick && (all === true || only !== undefined);
   const caught = museum.filter(({ name }) => known[name] !== undefined);
   const offered = withCandidates ? museum : caught;
   const unmatched = only?.find((part) => pickMutations(offered, { only: [part], by: "" }).length === 0);
-  if (unmatched !== undefined) {
-    command.error(`error: --only ${unmatched} matches no mutation; --list shows their names`);
-  }
+  if (unmatched !== undefined) command.error(`error: --only ${unmatched} ${whyUnmatched(unmatched)}`);
   return pickMutations(offered, options);
+}
+
+function whyUnmatched(part: string): string {
+  const mutation = museum.find(({ name }) => name.includes(part));
+  if (mutation === undefined) return "matches no mutation; --list shows their names";
+  const { name, outsideOfSimulation } = mutation;
+  if (outsideOfSimulation === undefined) return `matches ${name}, which has no known seed for --quick`;
+  return `matches ${name}, which is left to the tests of its package (${outsideOfSimulation})`;
 }
 
 function limitsOf({ name }: Mutation): HuntLimits {
   const { quick, seeds, seconds, firstSeed } = options;
-  const fresh = Array.from({ length: seeds }, (_, i) => firstSeed + i);
-  return { seeds: quick ? quickSeeds(known[name], firstSeed)! : fresh, seconds };
+  if (quick) return quickLimits(known[name]!, firstSeed);
+  return { seeds: Array.from({ length: seeds }, (_, i) => firstSeed + i), seconds };
 }
 
 async function runAll(mutations: readonly Mutation[]): Promise<Exhibit[]> {
