@@ -135,3 +135,15 @@ it("a NetworkPolicy of others is no obstacle for a store that needs none", async
   expect(read("NetworkPolicy", "demo")).toEqual(before);
   expect(condition("Degraded")?.reason).not.toBe("NameTaken");
 });
+
+it("a claim without labels is neither marked nor deleted while a StatefulSet of others has the store's name", async () => {
+  const { read, put, turn } = await createWorld({ storage: { whenDeleted: "Delete" } });
+  await put("StatefulSet", "demo");
+  const before = await put("PersistentVolumeClaim", "data-demo-0");
+  for (const _ of [1, 2]) await turn();
+  expect(read("PersistentVolumeClaim", "data-demo-0")).toEqual(before);
+  Object.assign(read("ReplicatedStore", "demo")!.metadata!, { deletionTimestamp: new Date(0) });
+  await turn();
+  expect(read("PersistentVolumeClaim", "data-demo-0")).toEqual(before);
+  expect(read("ReplicatedStore", "demo")?.metadata?.finalizers).toEqual([]);
+});

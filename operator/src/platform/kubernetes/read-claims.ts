@@ -2,6 +2,7 @@ import { replicasMax } from "../../api/v1alpha1/spec-schema.ts";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import { claimRef, commonLabel, slotOfClaim } from "./names.ts";
+import type { Obstacle } from "./ownership.ts";
 import type { Store } from "./store.ts";
 
 const kind = { apiVersion: "v1", kind: "PersistentVolumeClaim" };
@@ -27,11 +28,23 @@ export async function readClaims(
   await Promise.all(
     unlabelled.map(async (slot) => {
       const claim = await client.read<V1PersistentVolumeClaim>(claimRef(store, slot));
-      const hasLabels = Object.keys(claim?.metadata?.labels ?? {}).length > 0;
-      if (claim !== undefined && (used.has(slot) || !hasLabels)) claims.set(slot, claim);
+      if (claim !== undefined && (used.has(slot) || !hasLabels(claim))) claims.set(slot, claim);
     }),
   );
   return claims;
+}
+
+/** While a StatefulSet of others has the store's name, claims without labels may be those of that StatefulSet. */
+export function ownClaims(
+  claims: ReadonlyMap<number, V1PersistentVolumeClaim>,
+  obstacles: readonly Obstacle[],
+): ReadonlyMap<number, V1PersistentVolumeClaim> {
+  const isTaken = obstacles.some(({ kind, isPassing }) => kind === "StatefulSet" && !isPassing);
+  return isTaken ? new Map([...claims].filter(([, claim]) => hasLabels(claim))) : claims;
+}
+
+function hasLabels({ metadata }: V1PersistentVolumeClaim): boolean {
+  return Object.keys(metadata?.labels ?? {}).length > 0;
 }
 
 /** Objects by the ordinal in their name. Names that are not exactly the store's are ignored (E5). */

@@ -4,7 +4,7 @@ import { isKubeError } from "../../kube/kube-error.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1StorageClass } from "../../kube/objects.ts";
 import { findStrayPods } from "./find-stray-pods.ts";
 import { labelSelectorOf, selectorLabels, slotOf } from "./names.ts";
-import { bySlot, readClaims } from "./read-claims.ts";
+import { bySlot, ownClaims, readClaims } from "./read-claims.ts";
 import { type OwnedObjects, readOwned } from "./read-owned.ts";
 import type { Store } from "./store.ts";
 import { planVolumeGrowth, type VolumeGrowth } from "./volume-growth.ts";
@@ -30,11 +30,12 @@ export async function readStoreObjects(
   const readPods = client
     .list<V1Pod>({ apiVersion: "v1", kind: "Pod" }, { namespace, labelSelector })
     .then(({ items }) => bySlot(store, items, slotOf));
-  const [owned, pods, claims] = await Promise.all([
+  const [owned, pods, namedClaims] = await Promise.all([
     readOwned(client, store),
     readPods,
     readClaims(client, store, readPods, resource.status?.clusterId !== undefined),
   ]);
+  const claims = ownClaims(namedClaims, owned.obstacles);
   const [missingClass, growth, strayPods] = await Promise.all([
     missingStorageClass(client, store, claims),
     readGrowth(client, store, { pods, claims }),
