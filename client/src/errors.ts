@@ -15,7 +15,7 @@ export interface ErrorFacts {
   readonly leaderPeerUrl?: string;
   /**
    * The name of the limit or of the invalid field. deadline-exceeded: `connection` or `login` if the call still waited
-   * for one, and `lag` if its member has not caught up.
+   * for one, and `lag` if its member has not caught up. `peer-port` if the connection to a peer port has failed.
    */
   readonly subject?: string;
   readonly limit?: bigint;

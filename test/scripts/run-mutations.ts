@@ -29,7 +29,7 @@ const command = new Command("npm run mutations -w @rstore/test --")
 
 const options = command.opts<{ only?: string[]; seconds?: number; schedules?: boolean }>();
 
-/** Each kind of schedule runs for `--seconds`, and there are fewer than ten kinds. */
+/** 15 minutes, plus `--seconds` for each test of random schedules. There are fewer than ten such tests. */
 const suiteTimeoutSeconds = 15 * 60 + 10 * (options.seconds ?? 0);
 
 function chosen(): Mutation[] {

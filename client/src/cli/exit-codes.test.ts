@@ -66,6 +66,11 @@ it("a connection that is not made in time is not reported as a missing majority"
   expect(adviceFrom(peerPortError(late))).toMatch(/needs that peer port/);
 });
 
+it("another service at a peer URL is not taken for a port that can't be reached", () => {
+  const metrics = new RstoreError("unavailable", "can't connect to http://127.0.0.1:4201: Protocol error");
+  expect(adviceFrom(peerPortError(metrics))).toMatch(/another service answers.*4101/);
+});
+
 it.each([
   ["ENOTFOUND", /needs that peer port/],
   ["ERR_TLS_CERT_ALTNAME_INVALID", /host of its peer URL/],

@@ -91,6 +91,8 @@ function connectionAdvice(error: RstoreError): string | undefined {
   return fault === undefined ? refusalAdvice(error) : adviceByFault[fault];
 }
 
+const otherService = /Protocol error|answered HTTP/;
+
 /** A server that refuses a connection sends its reason only as text. */
 function refusalAdvice({ message }: RstoreError): string | undefined {
   if (message.includes("certificate of the caller")) {
@@ -100,7 +102,7 @@ function refusalAdvice({ message }: RstoreError): string | undefined {
     return "give yours with --cert-file and --key-file: `rstore certificates --admin NAME` makes one.";
   }
   if (/use an https? URL/.test(message)) return "change the URL in --endpoints or RSTORE_ENDPOINTS.";
-  if (/Protocol error|answered HTTP/.test(message)) {
+  if (otherService.test(message)) {
     return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
   }
   return undefined;
@@ -109,24 +111,27 @@ function refusalAdvice({ message }: RstoreError): string | undefined {
 const peerPortAdvice =
   "this command needs that peer port: run it where the members reach each other, such as on the host or in the pod of one.";
 
-function peerCertificateAdvice(error: RstoreError): string | undefined {
+function peerRefusalAdvice(error: RstoreError): string | undefined {
   if (error.message.includes("certificate of the caller")) {
     return "give a valid certificate of an administrator by --cert-file and --key-file.";
+  }
+  if (otherService.test(error.message)) {
+    return "another service answers at that address: a replica's peer port is 4101 by default.";
   }
   const fault = connectionFault(error);
   if (fault === "other-hosts") return "the certificate of a member must name the host of its peer URL.";
   return fault === undefined || fault === "unknown-host" ? undefined : adviceByFault[fault];
 }
 
-/** Whether the connection to a peer port has failed for another reason than a certificate. */
+/** Whether the connection to a peer port has failed for another reason than a certificate or a wrong answer. */
 export function isPeerPortUnreached(error: RstoreError): boolean {
-  return error.facts.subject === peerPortSubject && peerCertificateAdvice(error) === undefined;
+  return error.facts.subject === peerPortSubject && peerRefusalAdvice(error) === undefined;
 }
 
 /** Advice for the user, where the message itself contains none. */
 export function adviceFrom(error: unknown): string | undefined {
   if (!(error instanceof RstoreError)) return undefined;
-  if (error.facts.subject === peerPortSubject) return peerCertificateAdvice(error) ?? peerPortAdvice;
+  if (error.facts.subject === peerPortSubject) return peerRefusalAdvice(error) ?? peerPortAdvice;
   if (isConnectionError(error)) return connectionAdvice(error) ?? noReplicaAdvice;
   switch (error.reason) {
     case "deadline-exceeded":

@@ -41,7 +41,7 @@ async function hunt({ seeds, seconds, themes, isSafetyOnly }: HuntRequest): Prom
   let remark = "";
   for (const seed of seeds) {
     if (seconds !== undefined && secondsSpent() >= seconds) break;
-    // Shows the museum that the previous run has ended.
+    // The parent process kills a search that prints nothing for too long.
     console.log(`seed ${seed}`);
     last = seed;
     count += 1;

@@ -23,7 +23,7 @@ export interface Verdict {
 /** Random schedules report an unexpected error in this way, without its class. */
 const THROWN_IN_SCHEDULE = /^AssertionError: threw: /;
 
-/** The verdict of a run of vitest that did not pass. */
+/** Sorts the failures of a run of vitest: tests that noticed the mutation, and other errors. */
 export function suiteVerdict({ testResults }: SuiteReport): Verdict {
   const failed: string[] = [];
   const errors: string[] = [];
@@ -31,7 +31,9 @@ export function suiteVerdict({ testResults }: SuiteReport): Verdict {
     if (message !== "") errors.push(`a test file does not load: ${firstLine(message)}`);
     for (const { status, title, failureMessages } of assertionResults) {
       if (status !== "failed") continue;
-      const thrown = failureMessages.find((message) => isBrokenCode({ message }) || THROWN_IN_SCHEDULE.test(message));
+      const thrown = failureMessages.find(
+        (message) => isBrokenCode({ message }) || THROWN_IN_SCHEDULE.test(message),
+      );
       if (thrown === undefined) failed.push(title);
       else errors.push(`${title}: ${firstLine(thrown)}`);
     }

@@ -120,7 +120,9 @@ function drawDrain(random: Random, { members, durationMs }: Shape): PlannedFault
   const lost = random.between(0, members - 1);
   const drained = (lost + random.between(1, members - 1)) % members;
   const startMs = random.between(Math.round(durationMs / 4), Math.round(durationMs / 2));
-  const faults: PlannedFault[] = [{ atMs: startMs, fault: { kind: "delete-claim", slot: lost, withPod: true } }];
+  const faults: PlannedFault[] = [
+    { atMs: startMs, fault: { kind: "delete-claim", slot: lost, withPod: true } },
+  ];
   for (let atMs = startMs + DRAIN_RETRY_MS; atMs < durationMs; atMs += DRAIN_RETRY_MS) {
     faults.push({ atMs, fault: { kind: "evict-pod", slot: drained } });
   }

@@ -81,7 +81,10 @@ class Http2Connection implements DialledConnection {
   }
 }
 
-/** The error for a port that refuses this member's certificate or a plain connection. Peer URLs never begin with `https`. */
+/**
+ * The error for a port that refuses this member's certificate or a plain connection. The port's advice to use an https URL
+ * is replaced, because peer URLs begin with `http` also with TLS.
+ */
 function refusalFrom(reason: string): PeerError {
   const why = reason === httpsRequired ? "this replica needs --peer-tls and a valid certificate" : reason;
   return new PeerError("unreachable", `the peer refused the connection: ${why}`);
