@@ -5,6 +5,7 @@ import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import { answerCall, answerStream } from "../rpc/call-context.ts";
 import type { ClientApi } from "../rpc/client-api.ts";
+import { firstValue } from "../rpc/first-value.ts";
 import type { CallOptions } from "../runtime/replica-api.ts";
 import type { LongContext } from "./call-table.ts";
 import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
@@ -24,7 +25,7 @@ export function createEtcdApi(parts: EtcdParts): ClientApi {
         run(requests, {
           signal,
           callOptions: stepOptions(parts, [request]),
-          needsLeader: headers[needsLeaderHeader] === "true",
+          needsLeader: firstValue(headers[needsLeaderHeader]) === "true",
         }),
     })),
     isHot: (headers) => headers[needsLeaderHeader] === undefined,
@@ -66,7 +67,7 @@ function addRoutes(router: ConnectRouter, calls: EtcdCalls, parts: EtcdParts): v
 }
 
 function needsLeader({ requestHeader }: HandlerContext): boolean {
-  return requestHeader.get(needsLeaderHeader) === "true";
+  return firstValue(requestHeader.get(needsLeaderHeader)) === "true";
 }
 
 function longContext(

@@ -8,6 +8,7 @@ import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import { connectErrorFromThrown, type ReportTo } from "../rpc/call-context.ts";
 import type { PlainHandler, PlainShared } from "../rpc/client-api.ts";
+import { firstValue } from "../rpc/first-value.ts";
 import { exactValue, readJson } from "../rpc/json-text.ts";
 import { type NodeRequest, type NodeResponse, refuseBody } from "../rpc/node-request.ts";
 import { jsonAnswer, type PlainAnswer, sendAnswer } from "../rpc/plain-answer.ts";
@@ -207,7 +208,7 @@ function unprefixToken({ headers }: NodeRequest): void {
 }
 
 function needsLeader({ request }: PlainRequest): boolean {
-  return request.headers[`${metadataPrefix}${needsLeaderHeader}`] === "true";
+  return firstValue(request.headers[`${metadataPrefix}${needsLeaderHeader}`]) === "true";
 }
 
 async function readMessage<Desc extends DescMessage>(

@@ -8,3 +8,9 @@ test.each([
 ])("the first token of a repeated header counts, as in etcd: %j", (headers) => {
   expect(new CallerCredentials(headers, {}).token).toBe("first");
 });
+
+test("the first password of a repeated header counts", () => {
+  const value = `Basic ${btoa("app:pw")}`;
+  const credentials = new CallerCredentials({ authorization: `${value}, ${value}` }, {});
+  expect(credentials.password).toEqual({ user: "app", password: "pw" });
+});

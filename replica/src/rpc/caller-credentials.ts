@@ -1,6 +1,7 @@
 import type { Http2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
 import type { Credentials } from "../runtime/request-context.ts";
+import { firstValue } from "./first-value.ts";
 import type { NodeRequest } from "./node-request.ts";
 
 /** The name in the certificate of a connection; null if there is none. It is stored in the socket or session. */
@@ -47,15 +48,13 @@ export class CallerCredentials implements Credentials {
   /** etcd's clients send a token in either header, with and without the scheme. */
   get token(): string | undefined {
     const { token, authorization } = this.#headers;
-    const value = token ?? authorization;
-    if (typeof value !== "string" || basic.test(value)) return undefined;
-    // python-etcd3 sends the header twice, and a comma joins both values. etcd takes the first one.
-    return value.split(",", 1)[0]!.replace(/^Bearer +/i, "");
+    const value = firstValue(token ?? authorization);
+    return value === undefined || basic.test(value) ? undefined : value.replace(/^Bearer +/i, "");
   }
 
   get password(): Credentials["password"] {
-    const { authorization } = this.#headers;
-    if (typeof authorization !== "string" || !basic.test(authorization)) return undefined;
+    const authorization = firstValue(this.#headers.authorization);
+    if (authorization === undefined || !basic.test(authorization)) return undefined;
     const text = Buffer.from(authorization.replace(basic, ""), "base64").toString();
     const colon = text.indexOf(":");
     return colon < 0 ? undefined : { user: text.slice(0, colon), password: text.slice(colon + 1) };

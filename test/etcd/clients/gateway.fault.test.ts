@@ -80,16 +80,18 @@ it("a watch and an observer over JSON that need a leader end when their member h
   const cluster = await clusterForTest(3);
   await newestVersion(cluster);
   const [watched, ...others] = cluster.replicas;
-  const open = (path: string, request: object): Promise<Response> =>
+  const open = (path: string, request: object, hasLeader = "true"): Promise<Response> =>
     fetch(`${watched!.clientUrl}/v3/${path}`, {
       method: "POST",
-      headers: { "grpc-metadata-hasleader": "true" },
+      headers: { "grpc-metadata-hasleader": hasLeader },
       body: JSON.stringify(request),
       signal: AbortSignal.timeout(30_000),
     });
   const election = { name: base64("election") };
   await post(watched!.clientUrl, "election/campaign", election);
   const answers = [await open("watch", { create_request: folder }), await open("election/observe", election)];
+  // Of a repeated header, the first value counts.
+  answers.push(await open("watch", { create_request: folder }, "true, true"));
   for (const replica of others) await replica.kill();
   for (const answer of answers) expect(await answer.text()).toContain("etcdserver: no leader");
 });
