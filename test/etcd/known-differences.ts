@@ -174,6 +174,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Go's client then logs in at another member.",
   },
   {
+    call: "A call with a token that is in use for more than a day",
+    etcd: "succeeds with the default `--auth-token simple`: a token ends 5 minutes after its last use",
+    rstore: "`invalid auth token`: a token ends a day after the login",
+    reason: "A token is signed with its end, so every member accepts it without a record of its use.",
+  },
+  {
     call: "Watch at a member that has no leader or is not ready, by a caller whose user or right it does not know",
     etcd: "cancels the watch",
     rstore: "fails the stream with `Unavailable`",
