@@ -12,6 +12,8 @@ const statuses: Partial<Record<Reason, number>> = {
 
 /** Parameters by which Consul and etcd's first API change what a write does. */
 const foreignParameters = /^(acquire|cas|dir|prev(Exist|Index|Value)|recurse|recursive|release|ttl)$/;
+/** The conditions of a delete that etcd's first API also takes from a form. */
+const formConditions = /^prev(Index|Value)$/;
 /** Headers that make a write conditional or partial. */
 const foreignHeaders = /^(content-range|if-(match|none-match|unmodified-since))$/;
 
@@ -57,9 +59,10 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const shownKey = showBytes(key, "key");
   const missing = json(404, { error: "Key not found", ...shownKey });
   const parameters = new URLSearchParams(query);
-  const fields = method === "DELETE" ? (await readForm(request)).keys() : [];
+  const fields = method === "DELETE" ? [...(await readForm(request)).keys()] : [];
   const foreign =
-    [...parameters.keys(), ...fields].find((name) => foreignParameters.test(name)) ??
+    [...parameters.keys()].find((name) => foreignParameters.test(name)) ??
+    fields.find((name) => formConditions.test(name)) ??
     Object.keys(request.headers).find((name) => foreignHeaders.test(name));
   if (foreign !== undefined && (method === "PUT" || method === "DELETE")) {
     const message = `${foreign} is not supported: this route writes one whole key, without conditions`;

@@ -18,7 +18,8 @@ export function keyFromPath(encoded: string): Uint8Array {
 /** The body. It must be JSON unless its content type is another one. */
 export async function readValue(request: IncomingMessage): Promise<Uint8Array> {
   const value = await readBody(request);
-  const type = (request.headers["content-type"] ?? curlDefaultType).split(";", 1)[0]!.trim().toLowerCase();
+  if (value === undefined) throw new RstoreError("too-large", `a body has at most ${bodyMaxBytes} bytes`);
+  const type = contentType(request) ?? curlDefaultType;
   if (type !== curlDefaultType && type !== "application/json" && !type.endsWith("+json")) return value;
   const text = textFromUtf8(value)?.replace(/^\uFEFF/, "");
   if (text !== undefined && isJson(text)) return Buffer.from(text);
@@ -28,16 +29,21 @@ export async function readValue(request: IncomingMessage): Promise<Uint8Array> {
 
 /** The fields that `curl -d` sends. */
 export async function readForm(request: IncomingMessage): Promise<URLSearchParams> {
-  const isForm = request.headers["content-type"]?.startsWith(curlDefaultType) === true;
-  return new URLSearchParams(isForm ? (await readBody(request)).toString() : "");
+  const body = contentType(request) === curlDefaultType ? await readBody(request) : undefined;
+  return new URLSearchParams(body?.toString());
 }
 
-async function readBody(request: IncomingMessage): Promise<Buffer> {
+function contentType(request: IncomingMessage): string | undefined {
+  return request.headers["content-type"]?.split(";", 1)[0]?.trim().toLowerCase();
+}
+
+/** Undefined if the body is too large. */
+async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     length += chunk.length;
-    if (length > bodyMaxBytes) throw new RstoreError("too-large", `a body has at most ${bodyMaxBytes} bytes`);
+    if (length > bodyMaxBytes) return undefined;
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

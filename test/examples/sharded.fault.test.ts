@@ -83,6 +83,7 @@ describe("examples/sharded", () => {
     await setStores(store(), store());
     await gateway.settled([urlOf(store())]);
     const text = { "content-type": "text/plain" };
+    const form = { "content-type": "application/x-www-form-urlencoded" };
     const requests: readonly (readonly [path: string, request?: RequestInit])[] = [
       ["/key/a%2Fb", { method: "PUT", body: '{"n": 12345678901234567890}' }],
       ["/key/a/b"],
@@ -100,11 +101,14 @@ describe("examples/sharded", () => {
       ["/key/%EF%BB%BFd"],
       ["/key/e", { method: "PUT", body: Buffer.from("\ufeff1") }],
       ["/key/e"],
+      ["/key/f", { method: "PUT", body: "1", headers: text }],
+      ["/key/f", { method: "DELETE", body: "release=1.2", headers: form }],
     ];
     const refused: typeof requests = [
       ["/key/c", { method: "PUT", body: "just text", headers: { "content-type": "application/json" } }],
       ["/key/e?cas=0", { method: "PUT", body: "2", headers: text }],
       ["/key/e?recurse", { method: "DELETE" }],
+      ["/key/e", { method: "DELETE", body: "prevIndex=7", headers: form }],
       ["/key/e", { method: "PUT", body: "2", headers: { "if-none-match": "*" } }],
       ["/key/e", { method: "DELETE", headers: { "if-match": '"7"' } }],
       ["/key/%"],

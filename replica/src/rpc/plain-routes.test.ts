@@ -213,7 +213,7 @@ describe.each([
     },
   );
 
-  it("refuse a delete with a condition in its form, and ignore other fields", async () => {
+  it("refuse a delete with a condition in its form, and ignore any other body", async () => {
     await json("PUT", "/key/a", "1");
     const deleteWith = (form: string) =>
       json("DELETE", "/key/a", form, "application/x-www-form-urlencoded", {
@@ -221,7 +221,16 @@ describe.each([
       });
     const refused = { status: 400, body: { subject: "body", outcome: "not-applied" } };
     expect(await deleteWith("prevIndex=7")).toMatchObject(refused);
-    expect((await deleteWith("note=old")).status).toBe(200);
+    expect(await deleteWith("note=old&prevValue=1")).toMatchObject(refused);
+    for (const body of [
+      "note=old",
+      "release=1.2",
+      '{"url":"/?a=1&dir=up"}',
+      "a".repeat(2 * testLimits.requestMaxBytes),
+    ]) {
+      await json("PUT", "/key/a", "1");
+      expect((await deleteWith(body)).status, body.slice(0, 30)).toBe(200);
+    }
   });
 
   it.each([

@@ -8,7 +8,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import { formatId } from "@rstore/proto/words/ids";
 import type { MethodMetrics, Metrics } from "../metrics.ts";
-import type { ReplicaApi } from "../runtime/replica-api.ts";
+import { type ReplicaApi, ReplicaError } from "../runtime/replica-api.ts";
 import { reportInternal } from "./call-context.ts";
 import { codeFromReason } from "./errors.ts";
 import { readJson } from "./json-text.ts";
@@ -172,15 +172,23 @@ export class PlainRoutes {
   async #deleteKey(call: PlainCall): Promise<PlainAnswer> {
     const { key, query, options } = call;
     refuseForeign(call);
-    if (contentType(call.request) === curlDefaultType) {
-      const form = Buffer.from(await readBody(call, this.#options.limits)).toString();
-      refuseForeignParameters("body", new URLSearchParams(form));
-    }
+    refuseForeignParameters("body", await this.#readForm(call), formConditions);
     const forward = flagFrom(query, "forward", true);
     const request = create(DeleteRequestSchema, { key });
     const { header, deleted } = await this.#options.calls.delete(request, options, forward);
     if (deleted === 0n) return keyNotFound(key);
     return jsonAnswer(200, { success: true, ...showKey(key), leaderId: shownId(header?.leaderId ?? 0n) });
+  }
+
+  /** The fields that `curl -d` sends. A body that is too large has none: a delete does not fail for its size. */
+  async #readForm(call: PlainCall): Promise<URLSearchParams> {
+    if (contentType(call.request) !== curlDefaultType) return new URLSearchParams();
+    try {
+      return new URLSearchParams(Buffer.from(await readBody(call, this.#options.limits)).toString());
+    } catch (error) {
+      if (error instanceof ReplicaError && error.reason === "too-large") return new URLSearchParams();
+      throw error;
+    }
   }
 
   #status(): PlainAnswer {
@@ -240,6 +248,9 @@ const foreign = [
   "ttl",
 ];
 
+/** The conditions of a delete that etcd's first API also takes from a form. Consul reads only the query. */
+const formConditions = ["prevIndex", "prevValue"];
+
 /** Headers that make a write conditional or partial (RFC 9110 §13.1, §14.5). */
 const foreignHeaders = ["content-range", "if-match", "if-none-match", "if-unmodified-since"];
 
@@ -249,11 +260,15 @@ function refuseForeign({ query, request }: PlainCall): void {
   if (header !== undefined) {
     throw invalidField(header, "is not supported: this route writes a whole key, without conditions");
   }
-  refuseForeignParameters("query", query);
+  refuseForeignParameters("query", query, foreign);
 }
 
-function refuseForeignParameters(subject: "query" | "body", parameters: URLSearchParams): void {
-  const name = foreign.find((known) => parameters.has(known));
+function refuseForeignParameters(
+  subject: "query" | "body",
+  parameters: URLSearchParams,
+  names: readonly string[],
+): void {
+  const name = names.find((known) => parameters.has(known));
   if (name === undefined) return;
   throw invalidField(
     subject,
