@@ -14,7 +14,9 @@ export async function down(data: string, io: CliIo, timeoutMs = 40_000): Promise
   if (isUnlocked(folder)) return false;
   const pid = readRun(folder)?.pid;
   if (pid === undefined) {
-    throw new LocalError(`the cluster in ${folder} is starting or stopping: try again`);
+    throw new LocalError(
+      `the cluster in ${folder} is starting or stopping, or its run.json is lost: try again, or stop its process with Ctrl-C or kill`,
+    );
   }
   process.kill(pid, "SIGTERM");
   const deadlineMs = performance.now() + timeoutMs;

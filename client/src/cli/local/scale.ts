@@ -16,6 +16,7 @@ import {
 } from "@rstore/operator/local";
 import type { CliIo } from "../context.ts";
 import { plural } from "../plural.ts";
+import { noClusterError } from "./no-cluster.ts";
 import { isUnlocked } from "./run-file.ts";
 
 export interface ScaleOptions {
@@ -36,11 +37,7 @@ const pollMs = 200;
 /** Writes the wanted number of replicas to store.yaml, and waits until the running cluster has reached it. */
 export async function scale(replicas: number, options: ScaleOptions, io: CliIo): Promise<Scaled> {
   const folder = storeFolder(io.cwd, options.data);
-  if (!existsSync(keeperFilePath(folder))) {
-    throw new LocalError(
-      `there is no local cluster in ${folder}: start one with "${localCommand("up", folder)}"`,
-    );
-  }
+  if (!existsSync(keeperFilePath(folder))) throw noClusterError(folder);
   checkPortRanges(slotAddresses(replicas, readKeeperFile(folder)!, folder));
   writeReplicas(folder, replicas);
   if (isUnlocked(folder)) return { replicas, settled: false };

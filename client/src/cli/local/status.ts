@@ -1,6 +1,4 @@
 import {
-  LocalError,
-  localCommand,
   type Ports,
   readKeeperFile,
   readStatusFile,
@@ -14,6 +12,7 @@ import {
 import type { CliIo } from "../context.ts";
 import { table } from "../output.ts";
 import { plural } from "../plural.ts";
+import { noClusterError } from "./no-cluster.ts";
 import { isUnlocked } from "./run-file.ts";
 
 export interface LocalStatus {
@@ -49,11 +48,7 @@ export function describeLocal(data: string, io: CliIo): LocalStatus {
   const folder = storeFolder(io.cwd, data);
   const keeper = readKeeperFile(folder);
   const resource = readStatusFile(folder);
-  if (keeper === undefined || resource === undefined) {
-    throw new LocalError(
-      `there is no local cluster in ${folder}: start one with "${localCommand("up", folder)}"`,
-    );
-  }
+  if (keeper === undefined || resource === undefined) throw noClusterError(folder);
   const running = !isUnlocked(folder);
   const { metadata, spec, status } = resource;
   const file = readStoreFile(folder);

@@ -8,5 +8,5 @@ test("the advice for a damaged processes.json keeps the data", () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-keeper-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(keeperFilePath(folder), "");
-  expect(() => readKeeperFile(folder)).toThrow(/restore it, or delete it and start .*--tls/);
+  expect(() => readKeeperFile(folder)).toThrow(/restore it, or delete it and start .*--tls.*wrong ports/);
 });

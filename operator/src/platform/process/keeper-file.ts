@@ -35,7 +35,7 @@ export function readKeeperFile(folder: string): KeeperFile | undefined {
   try {
     return schema.parse(JSON.parse(text));
   } catch (cause) {
-    const message = `${path} can't be read: restore it, or delete it and start the store with the ports that it had, and with --tls if it had TLS. The data stays`;
+    const message = `${path} can't be read: restore it, or delete it and start the store with the ports that it had, and with --tls if it had TLS. The data stays. After a start with wrong ports, delete the file again`;
     throw new LocalError(message, { cause });
   }
 }
