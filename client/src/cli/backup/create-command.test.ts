@@ -1,5 +1,15 @@
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -37,36 +47,50 @@ test("after a change of the encryption key, the next backup is a full copy", asy
   expect(await backUp("2")).toMatchObject({ afterRevision: 50, stderr: "" });
 });
 
-describe("a full copy that is a link without its target", () => {
-  /** A folder with such a link, and an increment that follows it. */
-  async function placeWithLink() {
-    const folder = mkdtempSync(join(tmpdir(), "rstore-link-"));
+describe("a full copy", () => {
+  async function place() {
+    const folder = mkdtempSync(join(tmpdir(), "rstore-copies-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const { url } = await replica({ readBackup });
     const backup = (command: string, ...flags: string[]) =>
       runCli(["--endpoints", url, "-o", "json", "backup", command, folder, ...flags]);
-    await backup("create");
-    const [copy] = readdirSync(folder);
-    await backup("create", "--incremental");
-    rmSync(join(folder, copy!));
-    symlinkSync("unmounted", join(folder, copy!));
     return { folder, backup };
   }
 
-  test("is not continued by increments", async () => {
-    const { backup } = await placeWithLink();
+  function breakLink(path: string): void {
+    rmSync(path);
+    symlinkSync("unmounted", path);
+  }
+
+  test("that is a link without its target is not continued by increments", async () => {
+    const { folder, backup } = await place();
+    const { name } = JSON.parse((await backup("create")).stdout);
+    await backup("create", "--incremental");
+    breakLink(join(folder, name));
     expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 0 });
     expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 50 });
   });
 
-  test("does not let --keep delete the copy before it", async () => {
-    const { folder, backup } = await placeWithLink();
-    writeFileSync(join(folder, "00000000000000c1-0000000000000010-full-20200101T000000.000Z.backup"), "");
-    symlinkSync(
-      "unmounted",
-      join(folder, "00000000000000c1-0000000000000020-full-20200102T000000.000Z.backup"),
+  test.each<[string, (path: string) => void]>([
+    ["a link without its target", breakLink],
+    ["empty", (path) => truncateSync(path)],
+    ["cut off", (path) => truncateSync(path, statSync(path).size - 1)],
+    ["changed", (path) => writeFileSync(path, readFileSync(path).fill(0, statSync(path).size - 8))],
+  ])("that is %s does not let --keep delete the encrypted copy before it", async (_, damage) => {
+    const { folder, backup } = await place();
+    const keyFile = join(folder, "key");
+    writeFileSync(keyFile, "1".repeat(64));
+    const names = [1, 2, 3].map(
+      (day) => `00000000000000c1-0000000000000050-full-2020010${day}T000000.000Z.backup`,
     );
-    expect(JSON.parse((await backup("delete", "--keep", "1d")).stdout)).toEqual({ deleted: [] });
+    const copy = async () =>
+      JSON.parse((await backup("create", "--encryption-key-file", keyFile)).stdout).name;
+    for (const name of names) renameSync(join(folder, await copy()), join(folder, name));
+    await copy();
+    damage(join(folder, names[2]!));
+    const { stdout, stderr } = await backup("delete", "--keep", "1d");
+    expect(JSON.parse(stdout)).toMatchObject({ deleted: [{ name: names[0] }] });
+    expect(stderr).toContain(names[2]);
   });
 });
 

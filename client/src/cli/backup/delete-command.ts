@@ -2,6 +2,7 @@ import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { entryJson } from "./create-command.ts";
+import { isIntact } from "./is-intact.ts";
 import { neededBy } from "./needed-by.ts";
 import { keptSince, outdated } from "./outdated.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -23,7 +24,9 @@ export async function deleteBackups(
   }
   const target = await openTarget(context.io, place);
   const entries = await target.list();
-  const chosen = keep === undefined ? named(entries, names) : outdated(entries, keptSince(entries, keep));
+  const isUsable = (copy: BackupEntry) => isIntact(target, copy, { say: (line) => context.progress(line) });
+  const chosen =
+    keep === undefined ? named(entries, names) : await outdated(entries, keptSince(entries, keep), isUsable);
   // Increments go first, so that an interruption leaves nothing that needs a missing copy.
   if (!dryRun) for (const { name } of [...chosen].reverse()) await target.delete(name);
   await context.print(

@@ -7,6 +7,7 @@ import { clientOf, ends, replica } from "../../testing/client-harness.ts";
 import { BackupError } from "./backup-error.ts";
 import { Follower } from "./follow.ts";
 import { FollowState } from "./follow-state.ts";
+import { BackupWriter } from "./format/backup-writer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -75,7 +76,21 @@ class MemoryTarget implements BackupTarget {
     return this.missingVolume === undefined && revision !== this.lostRevision;
   }
 
-  async *read(): AsyncGenerator<Uint8Array> {}
+  /** A backup without changes, or nothing if the entry has no bytes. */
+  async *read(name: string): AsyncGenerator<Uint8Array> {
+    const { bytes, clusterId, afterRevision, revision } = this.entries.find((entry) => entry.name === name)!;
+    if (bytes === 0) return;
+    const chunks: Uint8Array[] = [];
+    const content = { clusterId, afterRevision, revision, time: "", clusterVersion: 1, writtenBy: "test" };
+    const writer = new BackupWriter(
+      content,
+      { compression: "none", key: undefined },
+      async (chunk) => void chunks.push(chunk),
+    );
+    await writer.begin();
+    await writer.end(0);
+    yield* chunks;
+  }
 
   async delete(name: string): Promise<void> {
     this.entries.splice(
@@ -271,6 +286,18 @@ it("old backups are deleted, except those of other clusters in the same place", 
   await eventually(() =>
     expect(old()).toEqual(["00000000000000c1 2", "00000000000000c2 1", "00000000000000c2 2"]),
   );
+});
+
+it("the copy before a damaged one is not deleted", async () => {
+  const target = new MemoryTarget();
+  for (const revision of [1, 2, 3]) {
+    const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision, timeMs: revision };
+    target.entries.push({ ...copy, name: `old ${revision}`, bytes: revision === 3 ? 0 : 1 });
+  }
+  const { said } = await follow(new Source(), 3_600_000, undefined, { target, keepMs: 60_000 });
+  await eventually(() => expect(target.names).not.toContain("old 1"));
+  expect(target.names).toContain("old 2");
+  expect(said.join()).toContain("old 3 is empty");
 });
 
 it("backups that are no longer kept make room for a full copy on a full disk", async () => {

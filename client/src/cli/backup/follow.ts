@@ -8,6 +8,7 @@ import { messageFrom } from "../exit-codes.ts";
 import { BackupError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
+import { isIntact } from "./is-intact.ts";
 import { keptSince, outdated } from "./outdated.ts";
 import { backupsOf, newestReached } from "./plan-restore.ts";
 import { StallTimer } from "./stall-timer.ts";
@@ -230,7 +231,9 @@ export class Follower {
     state.listed(entries);
     if (keepMs === undefined) return;
     const own = entries.filter(({ clusterId }) => clusterId === this.#last?.clusterId);
-    const leaving = [...outdated(own, keptSince(own, keepMs))];
+    const check = { say: (line: string) => this.#sayRarely(line), progress: () => this.#stall.progressed() };
+    const isUsable = (copy: BackupEntry) => isIntact(this.#target, copy, check);
+    const leaving = [...(await outdated(own, keptSince(own, keepMs), isUsable))];
     const left = new Set(entries);
     for (const entry of leaving.reverse()) {
       await this.#target.delete(entry.name);

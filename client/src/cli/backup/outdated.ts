@@ -10,20 +10,26 @@ export function keptSince(entries: readonly BackupEntry[], keepMs: number, nowMs
 }
 
 /**
- * The backups that no restore to `sinceMs` or later needs. For each cluster this keeps the newest full copy from before
- * that time, and everything after it.
+ * The backups that no restore to `sinceMs` or later needs. For each cluster this keeps the newest usable full copy from
+ * before that time, and everything after it. `isUsable` is called only for a copy that would replace other backups.
  *
  * The order of the backups comes from their revisions. A backup counts as no older than those before it, so a clock that
  * was wrong for a while keeps too much, and never removes the copy that later increments need.
  */
-export function outdated(entries: readonly BackupEntry[], sinceMs: number): readonly BackupEntry[] {
-  const newestMs = new Map<string, number>();
+export async function outdated(
+  entries: readonly BackupEntry[],
+  sinceMs: number,
+  isUsable: (copy: BackupEntry) => Promise<boolean>,
+): Promise<readonly BackupEntry[]> {
   const bases = new Map<string, BackupEntry>();
-  for (const entry of [...entries].sort(compare)) {
-    const { clusterId, afterRevision, timeMs, isBrokenLink } = entry;
-    const reachedMs = Math.max(timeMs, newestMs.get(clusterId) ?? timeMs);
-    newestMs.set(clusterId, reachedMs);
-    if (afterRevision === 0 && !isBrokenLink && reachedMs <= sinceMs) bases.set(clusterId, entry);
+  for (const clusterId of new Set(entries.map((entry) => entry.clusterId))) {
+    const own = entries.filter((entry) => entry.clusterId === clusterId).sort(compare);
+    const kept = own.findIndex(({ timeMs }) => timeMs > sinceMs);
+    for (const entry of own.slice(1, kept === -1 ? undefined : kept).reverse()) {
+      if (entry.afterRevision > 0 || !(await isUsable(entry))) continue;
+      bases.set(clusterId, entry);
+      break;
+    }
   }
   return entries.filter((entry) => {
     const base = bases.get(entry.clusterId);

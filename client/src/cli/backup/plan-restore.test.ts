@@ -142,31 +142,29 @@ describe("the plan of a restore", () => {
 });
 
 describe("backups that are no longer needed", () => {
-  const chosen = (backups: string, sinceMinute: number): string =>
-    texts(
-      outdated(
-        backups.split(" ").map((text) => entry(text)),
-        sinceMinute * 60_000,
-      ),
-    ).join(" ");
+  const isUsable = async (): Promise<boolean> => true;
+  const chosen = async (backups: string, sinceMinute: number): Promise<string> => {
+    const entries = backups.split(" ").map((text) => entry(text));
+    return texts(await outdated(entries, sinceMinute * 60_000, isUsable)).join(" ");
+  };
 
-  it("are those before the newest full copy that the duration needs", () => {
-    expect(chosen("10 10-20 20-30 30 30-40", 35)).toBe("10 10-20 20-30");
-    expect(chosen("10 10-20 20-30 30 30-40", 25)).toBe("");
-    expect(chosen("10 20 30", 20)).toBe("10");
+  it("are those before the newest full copy that the duration needs", async () => {
+    expect(await chosen("10 10-20 20-30 30 30-40", 35)).toBe("10 10-20 20-30");
+    expect(await chosen("10 10-20 20-30 30 30-40", 25)).toBe("");
+    expect(await chosen("10 20 30", 20)).toBe("10");
   });
 
-  it("never include what later ones need, although a clock was wrong", () => {
+  it("never include what later ones need, although a clock was wrong", async () => {
     const at = (text: string, minute: number) => ({ ...entry(text), timeMs: minute * 60_000 });
     const [first, increment, second] = [at("10", 10), at("10-20", 20), at("30", 1)];
-    expect(outdated([first, increment, second], 15 * 60_000)).toEqual([]);
-    expect(outdated([first, increment, second], 25 * 60_000)).toEqual([first, increment]);
+    expect(await outdated([first, increment, second], 15 * 60_000, isUsable)).toEqual([]);
+    expect(await outdated([first, increment, second], 25 * 60_000, isUsable)).toEqual([first, increment]);
   });
 
-  it("never include the newest users and roles of a store whose keys don't change", () => {
+  it("never include the newest users and roles of a store whose keys don't change", async () => {
     const [first, second] = [entry("10"), { ...entry("10"), timeMs: 11 * 60_000 }];
     const increment = { ...entry("10-10"), timeMs: 12 * 60_000 };
-    expect(outdated([increment, first, second], 1000 * 60_000)).toEqual([first]);
+    expect(await outdated([increment, first, second], 1000 * 60_000, isUsable)).toEqual([first]);
   });
 
   it("are counted back from the newest one, although a clock has gone forward or backups have stopped", () => {
@@ -175,9 +173,9 @@ describe("backups that are no longer needed", () => {
     expect([since(18), since(20), since(500_000)]).toEqual([13, 15, 15]);
   });
 
-  it("never include the last full copy", () => {
-    expect(chosen("10", 1000)).toBe("");
-    expect(chosen("10 10-20", 1000)).toBe("");
+  it("never include the last full copy", async () => {
+    expect(await chosen("10", 1000)).toBe("");
+    expect(await chosen("10 10-20", 1000)).toBe("");
   });
 });
 

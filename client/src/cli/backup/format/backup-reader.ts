@@ -64,6 +64,21 @@ export class BackupReader {
     }
   }
 
+  /** Checks that a file is complete, and that the checksums of its blocks are right. This needs no key. */
+  static async check(name: string, chunks: AsyncIterable<Uint8Array>, progress?: () => void): Promise<void> {
+    const source = new ByteSource(chunks);
+    try {
+      const { header } = await readHeader(source, name);
+      const reader = new BackupReader(name, source, header, undefined);
+      for (let sequence = 0; (await reader.#next(sequence)).head.type !== blockTypes.end; sequence++) {
+        progress?.();
+      }
+      await reader.#expectEnd();
+    } finally {
+      await source.close();
+    }
+  }
+
   close(): Promise<void> {
     return this.#source.close();
   }
@@ -134,6 +149,10 @@ export class BackupReader {
     const end = JSON.parse(Buffer.from(content).toString()) as BackupEnd;
     this.changes = end.changes;
     if (end.sha256 !== sha256) throw this.#error("its SHA-256 differs from the one at its end");
+    await this.#expectEnd();
+  }
+
+  async #expectEnd(): Promise<void> {
     if ((await this.#source.take(1)).length > 0) {
       throw this.#error(
         "more data follows its end: it may have been written twice or joined with another file",
