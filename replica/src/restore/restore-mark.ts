@@ -1,6 +1,7 @@
 import { open, readdir, rm } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { basename, join, relative } from "node:path";
 import { FatalError } from "../errors.ts";
+import { foreignFile } from "../storage/foreign-files.ts";
 import { layoutOf, unusable } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
@@ -72,7 +73,7 @@ async function empty(directory: string): Promise<void> {
     const message = `${directory} is not empty: a restore needs an empty data directory, and leaves the data of an existing store as it is`;
     throw new FatalError("wrongDirectory", message);
   }
-  const foreign = foreignName(directory, names);
+  const foreign = await foreignName(directory, names);
   if (foreign !== undefined) {
     const message = `${directory} has an unfinished restore, and also "${foreign}": move that away, and run the command again`;
     throw new FatalError("wrongDirectory", message);
@@ -109,8 +110,11 @@ async function removeRemains(directory: string, names: readonly string[]): Promi
 }
 
 /** The first name that neither a restore nor a blank replica creates. */
-function foreignName(directory: string, names: readonly string[]): string | undefined {
-  const { superblock, lock, raft, log, store, snapshots, reserve } = layoutOf(directory);
+async function foreignName(directory: string, names: readonly string[]): Promise<string | undefined> {
+  const layout = layoutOf(directory);
+  const inside = await foreignFile(systemMachine.files, layout);
+  if (inside !== undefined) return relative(directory, inside);
+  const { superblock, lock, raft, log, store, snapshots, reserve } = layout;
   const known = [superblock, lock, raft, log, store, snapshots, reserve].map((path) => basename(path));
   return names.find((name) => name !== NAME && !known.includes(name));
 }
@@ -118,7 +122,7 @@ function foreignName(directory: string, names: readonly string[]): string | unde
 /** Whether the directory is empty, or has only the files of a replica that has never heard of a cluster. */
 async function isBlank(directory: string, names: readonly string[]): Promise<boolean> {
   if (names.length === 0) return true;
-  if (foreignName(directory, names) !== undefined) return false;
+  if ((await foreignName(directory, names)) !== undefined) return false;
   const found = await readSuperblock(systemMachine.files, layoutOf(directory).superblock);
   if (found.kind !== "found") return false;
   const { clusterId, term, commit } = found.superblock;

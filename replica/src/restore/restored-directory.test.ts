@@ -2,8 +2,10 @@ import { randomBytes } from "node:crypto";
 import {
   chownSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -64,7 +66,10 @@ test("no replica starts on an unfinished restore, and a later restore removes it
 
   writeFileSync(join(dataDir, "only.backup"), "");
   await expect(RestoredDirectory.create(config, failed)).rejects.toThrow('and also "only.backup"');
-  rmSync(join(dataDir, "only.backup"));
+  mkdirSync(join(dataDir, "snapshots"));
+  renameSync(join(dataDir, "only.backup"), join(dataDir, "snapshots/only.backup"));
+  await expect(RestoredDirectory.create(config, failed)).rejects.toThrow('and also "snapshots/only.backup"');
+  rmSync(join(dataDir, "snapshots/only.backup"));
 
   const second = await RestoredDirectory.create(config, failed);
   expect(second.memberId).not.toBe(first.memberId);

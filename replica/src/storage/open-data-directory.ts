@@ -4,6 +4,7 @@ import { FatalError } from "../errors.ts";
 import { appliedOf, initialConfiguration, LocalDirectory } from "./data-directory.ts";
 import { releaseReserveIfFull } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
+import { refuseForeignFiles, removeSnapshots } from "./foreign-files.ts";
 import { flushFile, type Layout, layoutOf, REMOVED_PREFIX, unusable } from "./layout.ts";
 import type { FileSystem, Machine } from "./machine.types.ts";
 import { type FoundLog, openLog } from "./open-log.ts";
@@ -32,6 +33,7 @@ export async function openDataDirectory(path: string, options: OpenOptions): Pro
   await makeDirectory(machine.files, layout.directory);
   const unlock = machine.lockDirectory(layout.lock, layout.directory);
   try {
+    await refuseForeignFiles(machine.files, layout);
     return await openLocked({ layout, machine, options }, unlock);
   } catch (error) {
     unlock();
@@ -72,7 +74,7 @@ async function openLocked(place: Place, unlock: () => void): Promise<LocalDirect
     context.notes.push("the disk is full: the reserve was released to start");
   }
   await finishReset(context);
-  await machine.files.remove(layout.snapshots);
+  await removeSnapshots(machine.files, layout);
   const found = await openLog(context);
   try {
     const { store, lost } = await openStore(context);
@@ -193,7 +195,7 @@ async function finishReset(context: OpenContext): Promise<void> {
   options.faults?.atStep?.("reset: marked");
   const target = mark === blankMark ? undefined : join(layout.directory, `${REMOVED_PREFIX}${mark}`);
   if (target !== undefined) await makeRoomFor(files, layout, target);
-  const others = ["snapshots", "incoming", "damaged-store", "store", "superblock", "replaced-raft"];
+  const others = ["incoming", "damaged-store", "store", "superblock", "replaced-raft"];
   // The log is moved last: while it exists, no start takes the directory for a blank one.
   for (const name of [...others, "log", "raft"]) {
     const from = join(layout.directory, name);

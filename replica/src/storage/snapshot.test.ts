@@ -182,7 +182,7 @@ describe("making a snapshot", () => {
     await leader.snapshots.create();
     const { said } = await runChild({ do: "inspect", path: path("leader") });
     expect(said.at(-1)!.error).toBe("directoryLocked");
-    writeFileSync(path("leader/snapshots/leftover"), "");
+    writeFileSync(path("leader/snapshots/0123456789abcdef"), "");
     await leader.close();
     leader = await openTest(path("leader"));
     expect(leader.snapshots.current()).toBeUndefined();

@@ -1,0 +1,28 @@
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { expect, it } from "vitest";
+import { useTestFolder } from "./testing/use-test-folder.ts";
+
+const { at, open } = useTestFolder();
+
+function create(path: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, "");
+}
+
+it.each(["log", "log/app.log", "snapshots/first.backup", "incoming/mail"])(
+  "the first start refuses a directory with %s, and leaves that file",
+  async (name) => {
+    create(at("data", name));
+    await expect(open(at("data"))).rejects.toThrow(`${name} is not a file of rstore`);
+    expect(existsSync(at("data", name))).toBe(true);
+  },
+);
+
+it("a later start removes only the replica's own snapshots", async () => {
+  await (await open(at("data"))).close();
+  create(at("data", "snapshots/first.backup"));
+  create(at("data", "snapshots/0123456789abcdef/data.mdb"));
+  await open(at("data"));
+  expect(readdirSync(at("data", "snapshots"))).toEqual(["first.backup"]);
+});

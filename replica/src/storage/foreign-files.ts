@@ -1,0 +1,41 @@
+import { join } from "node:path";
+import { FatalError } from "../errors.ts";
+import type { Layout } from "./layout.ts";
+import type { FileSystem } from "./machine.types.ts";
+import { parseSegmentName, unfinishedName } from "./segments/segment-maker.ts";
+
+const isSnapshotId = (name: string): boolean => /^[0-9a-f]{16}$/.test(name);
+const isOfLog = (name: string): boolean => name === unfinishedName || parseSegmentName(name) !== undefined;
+const isOfIncoming = (name: string): boolean => /^(data\.mdb|description\.json)/.test(name);
+
+/** The first path that no replica has created in the folders that a replica deletes. Other programs use the same names. */
+export async function foreignFile(files: FileSystem, layout: Layout): Promise<string | undefined> {
+  for (const [folder, isOwn] of [
+    [layout.log, isOfLog],
+    [layout.snapshots, isSnapshotId],
+    [layout.incoming, isOfIncoming],
+  ] as const) {
+    const found = await files.stat(folder);
+    if (found === undefined) continue;
+    if (!found.isFolder) return folder;
+    const name = (await files.list(folder)).find((name) => !isOwn(name));
+    if (name !== undefined) return join(folder, name);
+  }
+  return undefined;
+}
+
+/** Only the first start is refused. A file that appears later must not keep a member from starting. */
+export async function refuseForeignFiles(files: FileSystem, layout: Layout): Promise<void> {
+  if (await files.stat(layout.superblock)) return;
+  const path = await foreignFile(files, layout);
+  if (path === undefined) return;
+  const message = `${path} is not a file of rstore, and a replica deletes log, snapshots and incoming in its data directory: move it away, or give the replica a directory of its own`;
+  throw new FatalError("directoryUnusable", message);
+}
+
+/** Removes the snapshots of an earlier process. A user may have chosen the same folder for backups. */
+export async function removeSnapshots(files: FileSystem, { snapshots }: Layout): Promise<void> {
+  const names = (await files.stat(snapshots))?.isFolder ? await files.list(snapshots) : [];
+  if (names.every(isSnapshotId)) return files.remove(snapshots);
+  for (const name of names.filter(isSnapshotId)) await files.remove(join(snapshots, name));
+}
