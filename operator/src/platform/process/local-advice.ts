@@ -19,11 +19,11 @@ interface Replacement {
 const replacements: Partial<Record<Reason, Replacement>> = {
   MajorityLost: {
     pattern: /Restore the original volumes.*/,
-    advice: (context) => `Put ${afterLostMajority(context)}`,
+    advice: (context) => afterLostMajority("Put", context),
   },
   NoQuorum: {
     pattern: /restore the original volumes.*/,
-    advice: (context) => `put ${afterLostMajority(context)}`,
+    advice: (context) => afterLostMajority("put", context),
   },
   BootstrapMemberLost: {
     pattern: /restore the volume.*/,
@@ -45,9 +45,10 @@ export function withLocalAdvice(finding: Finding, context: AdviceContext): Findi
   return { ...finding, message };
 }
 
-function afterLostMajority({ folder, slots, dataDir }: AdviceContext): string {
+/** `verb` begins a sentence or continues one. */
+function afterLostMajority(verb: "Put" | "put", { folder, slots, dataDir }: AdviceContext): string {
   const left = slots.filter(mayHaveData).map(({ index }) => shellWord(dataDir(index)));
-  const putBack = "the lost directories back in place of the blank ones";
+  const putBack = `${verb} the lost directories back in place of the blank ones`;
   if (left.length === 0) return `${putBack}. ${startOver(folder)}`;
   const recover =
     left.length === 1
