@@ -67,8 +67,12 @@ describe("a full copy", () => {
     const { name } = JSON.parse((await backup("create")).stdout);
     await backup("create", "--incremental");
     breakLink(join(folder, name));
-    expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 0 });
+    const { stdout, stderr } = await backup("create", "--incremental");
+    expect(JSON.parse(stdout)).toMatchObject({ afterRevision: 0 });
+    expect(stderr).toContain(`${name} is a link without its target`);
     expect(JSON.parse((await backup("create", "--incremental")).stdout)).toMatchObject({ afterRevision: 50 });
+    const verified = await backup("verify");
+    expect(verified.stdout + verified.stderr).toContain("Mount the target");
   });
 
   test.each<[string, (path: string) => void]>([

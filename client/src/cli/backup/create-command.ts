@@ -180,6 +180,8 @@ async function continued(
   entries: readonly BackupEntry[],
   { key, say }: Pick<CreateOptions, "key" | "say">,
 ): Promise<readonly BackupEntry[]> {
+  const broken = entries.findLast(({ isBrokenLink }) => isBrokenLink);
+  if (broken !== undefined) say(`${broken.name} is a link without its target: no increment can depend on it`);
   const found: BackupEntry[] = [];
   for (const entry of newestReached(entries, target.name)) {
     try {
