@@ -65,5 +65,5 @@ it("a link to a backup that is missing is listed, so that no restore silently ta
   const name = "00000000000000c1-0000000000000005-full-19700101T000000.000Z.backup";
   symlinkSync(join("unmounted", name), join(target.name, name));
   expect(await target.list()).toMatchObject([{ name }]);
-  await expect(readAll(target)).rejects.toThrow(`${name} can't be read: ENOENT`);
+  await expect(readAll(target)).rejects.toThrow(`${name} can't be read: it is a link without its target`);
 });
