@@ -1,19 +1,14 @@
 import { idText } from "./bytes.ts";
 import type { Client } from "./client.ts";
 import { type Reason, RstoreError } from "./errors.ts";
-import {
-  type Identity,
-  type PeerCallOptions,
-  type TargetMember,
-  withMembershipClient,
-} from "./membership-client.ts";
+import { type Identity, type PeerCallOptions, withMembershipClient } from "./membership-client.ts";
 import {
   caughtUp,
-  isInForce,
-  leadsTo,
+  hasChange,
+  isSettled,
+  type MemberChange,
   type Newcomer,
   withChange,
-  withLearners,
 } from "./membership-target.ts";
 import { passes } from "./retry.ts";
 import type { MemberList, TlsOptions } from "./types.ts";
@@ -50,32 +45,30 @@ export async function leaderPeerUrl(client: Client): Promise<string> {
 }
 
 /**
- * Changes the configuration to the target that `planTarget` computes from the list. The request contains the index of
- * the configuration on which the target is based. It is therefore safe to send again if its outcome is unknown: it is
- * applied once, or refused because the configuration has changed. Then the list shows the configuration in force.
+ * Makes the change. The request contains the index of the configuration on which its target is based. It is therefore
+ * safe to send again if its outcome is unknown: it is applied once, or refused because the configuration has changed.
+ * Then the list shows whether it was applied. An operator may have made its next change by that time.
  */
 export async function changeConfiguration(
   client: Client,
-  planTarget: (list: MemberList) => readonly TargetMember[],
+  change: MemberChange,
   options: ChangeOptions,
-): Promise<MemberList> {
+): Promise<void> {
   const deadlineMs = performance.now() + options.timeoutMs;
-  const first = await settledList(client, planTarget, deadlineMs, options.signal);
-  const target = planTarget(first);
+  const first = await settledList(client, change, deadlineMs, options.signal);
+  const target = withChange(first, change);
+  // Without the member that was to be promoted, the target would only remove the one that it was to replace.
+  if (change.promote?.some((id) => !target.some((member) => member.id === id))) throw overtakenError(first);
   let list = first;
   let mayTakeEffect = false;
   const reported = new Set<Reason>();
   for (;;) {
     options.signal?.throwIfAborted();
-    if (isInForce(list, target)) return list;
-    if (list.configurationIndex !== first.configurationIndex && !list.joint) {
-      throw new RstoreError(
-        "configuration-mismatch",
-        "another client has changed the members: check the list",
-        {
-          facts: { index: list.configurationIndex },
-        },
-      );
+    if (isSettled(list)) {
+      if (hasChange(list, change)) return;
+      if (list.configurationIndex !== first.configurationIndex) {
+        throw mayTakeEffect ? undoneError() : overtakenError(list);
+      }
     }
     try {
       const peerUrl = await leaderPeerUrl(client);
@@ -85,8 +78,9 @@ export async function changeConfiguration(
         (leader) => leader.changeMembership(first.configurationIndex, target, { timeoutMs }),
         { tls: options.tls },
       );
+      return;
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (!mayPass(error)) throw mayTakeEffect ? unfinishedError(error) : error;
       mayTakeEffect ||= error.outcome === "unknown";
       if (performance.now() >= deadlineMs) throw mayTakeEffect ? unfinishedError(error) : error;
       if (error.outcome === "not-applied" && !reported.has(error.reason)) {
@@ -101,6 +95,18 @@ export async function changeConfiguration(
   }
 }
 
+function overtakenError({ configurationIndex: index }: MemberList): RstoreError {
+  return new RstoreError("configuration-mismatch", "another client has changed the members", {
+    facts: { index },
+  });
+}
+
+function undoneError(): RstoreError {
+  const message =
+    "the change is not confirmed, and another client has changed the members before or after it: check `rstore member list`";
+  return new RstoreError("outcome-unknown", message, { outcome: "unknown" });
+}
+
 /** The failure of a later call says nothing about an earlier attempt, which may be in the log of the leader. */
 function unfinishedError(cause?: unknown): RstoreError {
   const message =
@@ -111,16 +117,16 @@ function unfinishedError(cause?: unknown): RstoreError {
 /** Waits until no change is in progress, so that a target is never based on an incomplete change. */
 async function settledList(
   client: Client,
-  planTarget: (list: MemberList) => readonly TargetMember[],
+  change: MemberChange,
   deadlineMs: number,
   signal: AbortSignal | undefined,
 ): Promise<MemberList> {
   for (;;) {
     const list = await client.listMembers();
-    if (!list.joint && list.committed) return list;
+    if (isSettled(list)) return list;
     if (performance.now() >= deadlineMs) {
       // An earlier run of the same command has begun this change.
-      if (leadsTo(list, planTarget(list))) throw unfinishedError();
+      if (hasChange(list, change)) throw unfinishedError();
       throw new RstoreError(
         "change-in-progress",
         "another membership change does not finish: check `member list`",
@@ -143,12 +149,13 @@ function mayPass(error: unknown): error is RstoreError {
 }
 
 /** Waits until the learners have caught up with the log as it was at the start. */
-async function waitCaughtUp(client: Client, ids: ReadonlySet<bigint>, options: ChangeOptions): Promise<void> {
+async function waitCaughtUp(client: Client, ids: readonly bigint[], options: ChangeOptions): Promise<void> {
   const deadlineMs = performance.now() + options.timeoutMs;
   let index: bigint | undefined;
   for (;;) {
     options.signal?.throwIfAborted();
     const list = await client.listMembers();
+    if (ids.some((id) => !list.members.some((member) => member.id === id))) throw overtakenError(list);
     const leader = list.members.find(({ id }) => id === list.header.leaderId);
     if (leader !== undefined) {
       index ??= (await client.status({ endpoint: leader.clientUrl })).commitIndex;
@@ -169,10 +176,10 @@ async function waitCaughtUp(client: Client, ids: ReadonlySet<bigint>, options: C
  */
 export async function replaceMembers(
   client: Client,
-  change: { readonly add: readonly Newcomer[]; readonly remove: ReadonlySet<bigint> },
+  change: { readonly add: readonly Newcomer[]; readonly remove: readonly bigint[] },
   options: ChangeOptions,
-): Promise<MemberList> {
-  const promote = new Set(change.add.map(({ id }) => id));
+): Promise<void> {
+  const promote = change.add.map(({ id }) => id);
   const { members } = await client.listMembers();
   const kindOf = (id: bigint) => members.find((member) => member.id === id)?.kind;
   const names = (entries: readonly { readonly id: bigint; readonly name: string }[]) =>
@@ -181,19 +188,19 @@ export async function replaceMembers(
   const withoutVote = change.add.filter(({ id }) => kindOf(id) !== "voter");
   if (absent.length > 0) {
     options.onProgress?.(`adding ${names(absent)} as ${absent.length === 1 ? "learner" : "learners"}`);
-    await changeConfiguration(client, (list) => withLearners(list, absent), options);
+    await changeConfiguration(client, { learners: absent }, options);
   }
   if (withoutVote.length > 0) {
     options.onProgress?.(`waiting for ${names(withoutVote)} to catch up`);
     await waitCaughtUp(client, promote, options);
   }
-  const removed = members.filter(({ id }) => change.remove.has(id));
+  const removed = members.filter(({ id }) => change.remove.includes(id));
   const steps = [
     ...(withoutVote.length > 0 ? [`promoting ${names(withoutVote)}`] : []),
     ...(removed.length > 0 ? [`removing ${names(removed)}`] : []),
   ];
   if (steps.length > 0) options.onProgress?.(`${steps.join(", ")} in one joint change`);
-  return changeConfiguration(client, (list) => withChange(list, { promote, remove: change.remove }), options);
+  await changeConfiguration(client, { promote, remove: change.remove }, options);
 }
 
 async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {

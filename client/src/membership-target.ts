@@ -24,33 +24,41 @@ function targetFromList(list: MemberList): TargetMember[] {
     }));
 }
 
-/** The present configuration with new members as learners. */
-export function withLearners(list: MemberList, newcomers: readonly Newcomer[]): TargetMember[] {
-  const present = targetFromList(list);
-  const known = new Set(present.map(({ id }) => id));
-  const added = newcomers.filter(({ id }) => !known.has(id));
-  return [...present, ...added.map((newcomer) => ({ ...newcomer, kind: "learner" as const }))];
+/** What one request changes. Promotions and removals together are one joint change. */
+export interface MemberChange {
+  readonly learners?: readonly Newcomer[];
+  readonly promote?: readonly bigint[];
+  readonly remove?: readonly bigint[];
 }
 
-/** The present configuration with some members promoted and others removed: one joint change. */
+/** The present configuration with the change. */
 export function withChange(
   list: MemberList,
-  change: { readonly promote?: ReadonlySet<bigint>; readonly remove?: ReadonlySet<bigint> },
+  { learners = [], promote = [], remove = [] }: MemberChange,
 ): TargetMember[] {
-  return targetFromList(list)
-    .filter(({ id }) => change.remove?.has(id) !== true)
-    .map((member) => (change.promote?.has(member.id) === true ? { ...member, kind: "voter" } : member));
+  const staying = targetFromList(list)
+    .filter(({ id }) => !remove.includes(id))
+    .map((member): TargetMember => (promote.includes(member.id) ? { ...member, kind: "voter" } : member));
+  const added = learners.filter(({ id }) => !staying.some((member) => member.id === id));
+  return [...staying, ...added.map((newcomer): TargetMember => ({ ...newcomer, kind: "learner" }))];
 }
 
-/** Whether the target is in force and committed, and no change is in progress. */
-export function isInForce(list: MemberList, target: readonly TargetMember[]): boolean {
-  return !list.joint && list.committed && leadsTo(list, target);
+/** Whether no change is in progress. */
+export function isSettled(list: MemberList): boolean {
+  return !list.joint && list.committed;
 }
 
-/** Whether the target is in force, or will be when the change in progress ends. */
-export function leadsTo(list: MemberList, target: readonly TargetMember[]): boolean {
+/** Whether the list has the change, or will have it when the change in progress ends. It may have others, too. */
+export function hasChange(
+  list: MemberList,
+  { learners = [], promote = [], remove = [] }: MemberChange,
+): boolean {
   const kinds = new Map(targetFromList(list).map(({ id, kind }) => [id, kind]));
-  return kinds.size === target.length && target.every(({ id, kind }) => kinds.get(id) === kind);
+  return (
+    learners.every(({ id }) => kinds.has(id)) &&
+    promote.every((id) => kinds.get(id) === "voter") &&
+    remove.every((id) => !kinds.has(id))
+  );
 }
 
 /** Whether the leader replicates to these members, they don't lag, and they have all entries up to `index`. */

@@ -10,10 +10,10 @@ import {
   replaceMembers,
 } from "../membership-change.ts";
 import { type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
-import { admissionOf, findMember, type Newcomer, withChange, withLearners } from "../membership-target.ts";
+import { admissionOf, findMember, type Newcomer } from "../membership-target.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
-import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached } from "./exit-codes.ts";
+import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
 import { table } from "./output.ts";
 
 function memberJson(member: Member, list: MemberList): unknown {
@@ -60,6 +60,15 @@ async function printList(context: CommandContext, list: MemberList): Promise<voi
   await context.print(listJson(list), () => listTable(list));
 }
 
+/** A failure of this call must not be reported as a change that was not applied. */
+async function printListAfterChange(context: CommandContext, client: Client): Promise<void> {
+  const list = await client.listMembers().catch((cause: unknown) => {
+    const message = `the change has taken effect, but the members can't be listed: ${messageFrom(cause)}`;
+    throw new CliError(exitCodes.error, message, { cause });
+  });
+  await printList(context, list);
+}
+
 export async function listMembers(context: CommandContext, serializable: boolean): Promise<void> {
   const consistency = serializable ? "serializable" : "linearizable";
   const list = await context.withClient((client) => client.listMembers({ consistency }));
@@ -82,28 +91,24 @@ export interface AddFlags {
 
 export async function addMember(context: CommandContext, flags: AddFlags): Promise<void> {
   await context.withClient(async (client) => {
-    const remove = new Set<bigint>();
-    if (flags.replace !== undefined) {
-      remove.add(memberFrom(await client.listMembers(), flags.replace).id);
-    }
+    const remove =
+      flags.replace === undefined ? [] : [memberFrom(await client.listMembers(), flags.replace).id];
     const newcomer = await newcomerAt(flags, client, context);
-    if (remove.has(newcomer.id)) {
+    if (remove.includes(newcomer.id)) {
       const message = `${flags.replace} can't replace itself: nothing was changed. Either it has replaced the old member already, or it still runs with its old data`;
       throw new CliError(exitCodes.notApplied, message);
     }
     const list = await client.listMembers();
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
-    if (isVoter && remove.size === 0) return printList(context, list);
+    if (isVoter && remove.length === 0) return printList(context, list);
     const options = changeOptions(context, flags.wait);
     if (flags.learner === true) {
       context.progress(`adding ${newcomer.name} as learner`);
-      await printList(
-        context,
-        await changeConfiguration(client, (list) => withLearners(list, [newcomer]), options),
-      );
+      await changeConfiguration(client, { learners: [newcomer] }, options);
     } else {
-      await printList(context, await replaceMembers(client, { add: [newcomer], remove }, options));
+      await replaceMembers(client, { add: [newcomer], remove }, options);
     }
+    await printListAfterChange(context, client);
   });
 }
 
@@ -197,10 +202,9 @@ export async function changeMembers(
 ): Promise<void> {
   await context.withClient(async (client) => {
     const present = await client.listMembers();
-    const ids = new Set(texts.map((text) => memberFrom(present, text).id));
-    const options = changeOptions(context, timeoutMs);
-    const list = await changeConfiguration(client, (now) => withChange(now, { [change]: ids }), options);
-    await printList(context, list);
+    const ids = texts.map((text) => memberFrom(present, text).id);
+    await changeConfiguration(client, { [change]: ids }, changeOptions(context, timeoutMs));
+    await printListAfterChange(context, client);
   });
 }
 
@@ -221,9 +225,9 @@ export async function setMembers(
       else add.push(named ?? (await newcomerAt({ peerUrl: text }, client, context)));
     }
     for (const { id } of add) keep.add(id);
-    const remove = new Set(present.members.map(({ id }) => id).filter((id) => !keep.has(id)));
-    const options = changeOptions(context, timeoutMs);
-    await printList(context, await replaceMembers(client, { add, remove }, options));
+    const remove = present.members.map(({ id }) => id).filter((id) => !keep.has(id));
+    await replaceMembers(client, { add, remove }, changeOptions(context, timeoutMs));
+    await printListAfterChange(context, client);
   });
 }
 

@@ -241,21 +241,91 @@ test("a change that conflicts with another one fails and is not applied to the n
 });
 
 test("after a lost response, the list shows whether the change was applied", async () => {
-  const change = leader.hooks.membership!.changeMembership!;
-  leader.hooks.membership!.changeMembership = (request, context) => {
-    change(request, context);
+  afterChange(() => {
     throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
-  };
+  });
   expect((await rstore("member", "remove", "c")).code).toBe(0);
   expect(shapes()).toEqual([["a:voter", "b:voter"]]);
 });
 
-test.each(["its repetition is refused", "the members can't be listed"])(
+/** Calls `then` after each change that the leader has applied, and before it answers. */
+function afterChange(then: () => void): void {
+  const change = leader.hooks.membership!.changeMembership!;
+  leader.hooks.membership!.changeMembership = (request, context) => {
+    const answer = change(request, context);
+    then();
+    return answer;
+  };
+}
+
+test.each(["arrives", "is lost"])(
+  "a removal succeeds although an operator has made its next change at once, if the response %s",
+  async (response) => {
+    afterChange(() => {
+      members.push({ ...voter(5n, "c", "http://c:1"), kind: MemberKind.LEARNER });
+      index++;
+      if (response === "is lost") throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
+    });
+    expect(await rstore("member", "remove", "c")).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining("0000000000000005"),
+    });
+  },
+);
+
+test("a change without a response that another client may have undone has an unknown outcome", async () => {
+  afterChange(() => {
+    members.pop();
+    index++;
+    throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
+  });
+  expect(await rstore("member", "add", "--learner", "--peer-url", newcomer.url)).toMatchObject({
+    code: 5,
+    stderr: expect.stringContaining("another client has changed the members before or after it"),
+  });
+});
+
+test("a confirmed change is reported as such when the members can't be listed afterwards", async () => {
+  afterChange(() => {
+    leader.hooks.cluster!.listMembers = () => {
+      throw wireError(Reason.PERMISSION_DENIED, Outcome.NOT_APPLIED);
+    };
+  });
+  expect(await rstore("member", "remove", "c")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("the change has taken effect"),
+  });
+});
+
+test.each([0, 1])(
+  "the old member stays if another client removes its successor after %i lists",
+  async (lists) => {
+    const list = leader.hooks.cluster!.listMembers!;
+    let left = lists;
+    afterChange(() => {
+      leader.hooks.cluster!.listMembers = (request, context) => {
+        if (left-- === 0) {
+          members = members.filter(({ id }) => id !== 4n);
+          index++;
+        }
+        return list(request, context);
+      };
+    });
+    expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
+      code: 4,
+      stderr: expect.stringContaining("another client has changed the members"),
+    });
+    expect(members.map(({ name }) => name)).toEqual(["a", "b", "c"]);
+  },
+);
+
+test.each(["its repetition is refused", "its repetition is refused for good", "the members can't be listed"])(
   "a change that may still take effect has an unknown outcome, also if %s",
   async (later) => {
     leader.hooks.membership!.changeMembership = () => {
       leader.hooks.membership!.changeMembership = () => {
-        throw wireError(Reason.CHANGE_IN_PROGRESS, Outcome.NOT_APPLIED);
+        const reason = later.endsWith("for good") ? Reason.QUORUM_AT_RISK : Reason.CHANGE_IN_PROGRESS;
+        throw wireError(reason, Outcome.NOT_APPLIED);
       };
       if (later === "the members can't be listed") {
         leader.hooks.cluster!.listMembers = () => {
