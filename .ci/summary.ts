@@ -4,12 +4,10 @@
  */
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import type { Failure } from "../proto/testing/results-file.ts";
 
 interface Results {
-  testResults: {
-    message?: string;
-    assertionResults: { fullName: string; status: string; failureMessages?: string[] }[];
-  }[];
+  failures: Failure[];
   numPassedTests: number;
   numFailedTests: number;
   numPendingTests: number;
@@ -56,18 +54,12 @@ const expected = [
 const failures = steps.filter(({ failed }) => failed).map(({ command }) => `step failed: ${command}`);
 for (const file of expected) if (!existsSync(file)) failures.push(`missing: ${file}`);
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
-/** The last lines of a long log are what people see first, and sometimes all that they see. */
-const messageMaxLines = 12;
 
-function describeFailures(file: string, { testResults }: Results): string[] {
-  const failed = testResults.flatMap(({ message, assertionResults }) => [
-    ...(message ? [{ fullName: "a test file", failureMessages: [message] }] : []),
-    ...assertionResults.filter(({ status }) => status === "failed"),
-  ]);
-  return failed.map(({ fullName, failureMessages = [] }) => {
-    const lines = failureMessages.join("\n").split("\n").slice(0, messageMaxLines);
-    return [`failed in ${file}: ${fullName}`, ...lines.map((line) => `    ${line}`)].join("\n");
-  });
+/** The last lines of a long log are what people see first, and sometimes all that they see. */
+function describeFailures(file: string, results: Results): string[] {
+  return results.failures.map(
+    ({ where, text }) => `failed in ${file}: ${where}\n${text.replace(/^(?=.)/gm, "    ")}`,
+  );
 }
 
 const totals = { passed: 0, failed: 0, skipped: values.skipped.length };

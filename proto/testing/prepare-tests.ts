@@ -2,10 +2,11 @@ import { realpathSync } from "node:fs";
 import { devNull, tmpdir } from "node:os";
 import type { TestUserConfig } from "vitest/config";
 import { NameFilterCheck } from "./name-filter.ts";
+import { ResultsFile } from "./results-file.ts";
 
 /** The reporters of a run that writes its results to this file. */
 export function reportersTo(outputFile: string): NonNullable<TestUserConfig["reporters"]> {
-  return ["default", ["json", { outputFile }], new NameFilterCheck()];
+  return ["default", new ResultsFile({ outputFile }), new NameFilterCheck()];
 }
 
 /** The settings of vitest that all packages share. */
@@ -15,6 +16,9 @@ export const sharedSettings = {
   testTimeout: 120_000,
   hookTimeout: 120_000,
   expect: { poll: { timeout: 60_000 } },
+  // A failed assertion shows values up to this length. The default of 40 hides why a command failed, and the diff of
+  // toMatchObject({ code: 0 }) has no other property than the code.
+  chaiConfig: { truncateThreshold: 10_000 },
   // vitest leaves one core idle by default: half of a machine with two.
   maxWorkers: "100%",
   reporters: reportersTo("test-results.json"),

@@ -1,0 +1,87 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { relative, resolve } from "node:path";
+import { inspect, stripVTControlCharacters } from "node:util";
+import type { SerializedError } from "vitest";
+import { JsonReporter, type TestModule } from "vitest/node";
+
+/** The bound of each message and each diff. */
+const TEXT_MAX_CHARACTERS = 2000;
+const FRAMES_MAX = 4;
+/** For each test, with causes. */
+const ERRORS_MAX = 3;
+
+export interface Failure {
+  /** The file, and the test or group in it. */
+  readonly where: string;
+  readonly text: string;
+}
+
+/**
+ * Writes vitest's JSON report, and adds `failures` for the summary of `.ci/run`. The report itself lacks diffs, causes,
+ * unhandled errors, and the errors of a group's hooks.
+ */
+export class ResultsFile extends JsonReporter {
+  override async onTestRunEnd(
+    modules: readonly TestModule[],
+    unhandled: readonly SerializedError[] = [],
+  ): Promise<void> {
+    await super.onTestRunEnd(modules);
+    const { root } = this.ctx.config;
+    const failures: Failure[] = [
+      ...modules.flatMap(failuresOf),
+      ...unhandled.map((error) => {
+        const file = error.VITEST_TEST_PATH;
+        const where = typeof file === "string" ? `${relative(root, file)}, unhandled` : "unhandled";
+        return { where, text: describeErrors([error]) };
+      }),
+    ];
+    const path = resolve(root, this.options.outputFile!);
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), failures }));
+  }
+}
+
+function failuresOf(module: TestModule): Failure[] {
+  const { relativeModuleId: file, children } = module;
+  const failedTests = [...children.allTests("failed")];
+  return [
+    { where: file, errors: module.errors() },
+    ...[...children.allSuites()].map((one) => ({ where: `${file} > ${one.fullName}`, errors: one.errors() })),
+    ...failedTests.map((one) => ({ where: `${file} > ${one.fullName}`, errors: one.result().errors ?? [] })),
+  ]
+    .filter(({ errors }) => errors.length > 0)
+    .map(({ where, errors }) => ({ where, text: describeErrors(errors) }));
+}
+
+function describeErrors(errors: readonly SerializedError[]): string {
+  const texts = errors.flatMap((error) => {
+    const chain = [describeError(error)];
+    for (let cause = error.cause; cause && chain.length < ERRORS_MAX; cause = cause.cause) {
+      chain.push(`caused by ${describeError(cause)}`);
+    }
+    return chain;
+  });
+  return texts.slice(0, ERRORS_MAX).join("\n");
+}
+
+function describeError(error: SerializedError): string {
+  // Any value can be thrown, or be a cause.
+  if (typeof error.message !== "string") return bounded(inspect(error));
+  const { name = "Error", message, diff, stack = "" } = error;
+  // vitest's default reporter has put this prefix into the names of causes.
+  const title = `${name}: ${message}`.replace(/^(Caused by: )+/, "");
+  const texts = typeof diff === "string" ? [title, diff] : [title];
+  const frames = stack
+    .replace(message, "")
+    .split("\n")
+    .filter((line) => /^\s+at .*:\d+/.test(line) && !/node_modules|node:/.test(line));
+  return [...texts.map(bounded), ...frames.slice(0, FRAMES_MAX)].join("\n");
+}
+
+/** Keeps both ends: a program often prints the reason of its failure last. */
+function bounded(colored: string): string {
+  const text = stripVTControlCharacters(colored);
+  const excess = text.length - TEXT_MAX_CHARACTERS;
+  if (excess <= 0) return text;
+  const half = TEXT_MAX_CHARACTERS / 2;
+  return `${text.slice(0, half)} [${excess} characters left out] ${text.slice(-half)}`;
+}
