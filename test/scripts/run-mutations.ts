@@ -62,6 +62,7 @@ function prepare(scratch: string): void {
 }
 
 async function run(scratch: string, mutations: readonly Mutation[]): Promise<number> {
+  console.log("running the tests without a mutation, and then once for each mutation");
   const unharmed = (await suites(scratch)).flatMap(({ failed, errors }) => [...failed, ...errors]);
   if (unharmed.length > 0) {
     console.error(`the tests fail without any mutation: ${unharmed.join("; ")}`);

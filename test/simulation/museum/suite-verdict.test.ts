@@ -25,3 +25,8 @@ test.each([
 ])("broken code catches no mutation: %s", (error, report) => {
   expect(suiteVerdict(report)).toEqual({ failed: [], errors: [error] });
 });
+
+test("a test that exceeds its timeout catches no mutation", () => {
+  const timeout = "TestTimeoutError: Test timed out in 120000ms.";
+  expect(suiteVerdict(reportOf(timeout))).toEqual({ failed: [], errors: [`votes once: ${timeout}`] });
+});

@@ -23,6 +23,9 @@ export interface Verdict {
 /** Random schedules report an unexpected error in this way, without its class. */
 const THROWN_IN_SCHEDULE = /^AssertionError: threw: /;
 
+/** A busy machine causes this without any mutation. */
+const TIMED_OUT = /^\w+: (Test|Hook) timed out in /;
+
 /** Sorts the failures of a run of vitest: tests that noticed the mutation, and other errors. */
 export function suiteVerdict({ testResults }: SuiteReport): Verdict {
   const failed: string[] = [];
@@ -31,15 +34,17 @@ export function suiteVerdict({ testResults }: SuiteReport): Verdict {
     if (message !== "") errors.push(`a test file does not load: ${firstLine(message)}`);
     for (const { status, title, failureMessages } of assertionResults) {
       if (status !== "failed") continue;
-      const thrown = failureMessages.find(
-        (message) => isBrokenCode({ message }) || THROWN_IN_SCHEDULE.test(message),
-      );
-      if (thrown === undefined) failed.push(title);
-      else errors.push(`${title}: ${firstLine(thrown)}`);
+      const other = failureMessages.find(isInconclusive);
+      if (other === undefined) failed.push(title);
+      else errors.push(`${title}: ${firstLine(other)}`);
     }
   }
   if (failed.length + errors.length === 0) errors.push("vitest failed outside of a test");
   return { failed, errors };
+}
+
+function isInconclusive(message: string): boolean {
+  return isBrokenCode({ message }) || THROWN_IN_SCHEDULE.test(message) || TIMED_OUT.test(message);
 }
 
 function firstLine(text: string): string {
