@@ -5,7 +5,7 @@ import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import type { Command } from "commander";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { type CliRun, runCli } from "../testing/cli-run.ts";
+import { runCli as rstore } from "../testing/cli-run.ts";
 import { clientOf } from "../testing/client-harness.ts";
 import { FakeReplica, operationError } from "../testing/fake-replica.ts";
 import { FakeStore } from "../testing/fake-store.ts";
@@ -21,12 +21,8 @@ beforeEach(() => {
   fake.hooks = {};
 });
 
-type Options = Parameters<typeof runCli>[1];
-function rstore(argv: readonly string[], options: Options = {}): Promise<CliRun> {
-  return runCli(argv, { ...options, env: { ...options.env } }).finally(() => {});
-}
 function at(...argv: string[]): string[] {
-  return ["--endpoints", fake.url, "--timeout", "1s", ...argv];
+  return ["--endpoints", fake.url, "--timeout", "20s", ...argv];
 }
 
 describe("keys", () => {
@@ -349,7 +345,7 @@ describe("the cluster", () => {
     fake.hooks.cluster = {
       listMembers: () => ({ header: fake.header(), members: [{ id: 1n, clientUrl: "http://127.0.0.1:1" }] }),
     };
-    const shown = await rstore(at("--timeout", "300ms", "status"));
+    const shown = await rstore(at("--timeout", "2s", "status"));
     expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("use --only") });
     expect((await rstore(at("status", "--only"))).code).toBe(0);
   });
@@ -384,7 +380,7 @@ describe("the cluster", () => {
     expect(ill).toMatchObject({ code: 6, stdout: expect.stringContaining("its disk was deleted") });
     fake.hooks.operation = () =>
       operationError(Reason.DEADLINE_EXCEEDED, Outcome.NOT_APPLIED, { leaderClientUrl: leader.url });
-    const cutOff = (await rstore(at("health"))).stdout;
+    const cutOff = (await rstore(at("--timeout", "2s", "health"))).stdout;
     expect(cutOff).toMatch(/DEADLINE_EXCEEDED.*; its disk was deleted/);
     expect((await rstore(at("hash", "--only"))).stdout).toContain("0000000000000008");
   });

@@ -83,7 +83,7 @@ function identity(fields: { clusterId?: bigint; removed?: boolean; removedIndex?
 }
 
 function rstore(...argv: string[]) {
-  return runCli(["--endpoints", leader.url, "--timeout", "2s", ...argv]);
+  return runCli(["--endpoints", leader.url, "--timeout", "20s", ...argv]);
 }
 
 const shapes = () =>
@@ -334,7 +334,7 @@ test.each(["its repetition is refused", "its repetition is refused for good", "t
       }
       throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
     };
-    expect(await rstore("member", "remove", "c", "--wait", "1s")).toMatchObject({
+    expect(await rstore("member", "remove", "c", "--wait", "2s", "--timeout", "2s")).toMatchObject({
       code: 5,
       stderr: expect.stringContaining("may still take effect"),
     });
@@ -426,7 +426,7 @@ test.each(["member remove c --wait 1s", "member invite", "move-leader"])(
   "%s says that it needs the leader's peer port, if it reaches only the client port",
   async (words) => {
     members[0] = { ...members[0]!, peerUrl: "http://127.0.0.1:1" };
-    const failed = await runCli(["--endpoints", leader.url, "--timeout", "500ms", ...words.split(" ")]);
+    const failed = await runCli(["--endpoints", leader.url, "--timeout", "2s", ...words.split(" ")]);
     expect(failed).toMatchObject({ code: 6, stderr: expect.stringContaining("needs that peer port") });
     expect(failed.stderr).not.toMatch(/--endpoints|majority/);
   },

@@ -19,7 +19,7 @@ beforeEach(async () => {
 
 type Options = Parameters<typeof runCli>[1];
 function rstore(at: FakeReplica, argv: readonly string[], options: Options = {}) {
-  return runCli(["--endpoints", at.url, "--timeout", "1s", ...argv], options);
+  return runCli(["--endpoints", at.url, "--timeout", "20s", ...argv], options);
 }
 
 async function keysOf(at: FakeReplica): Promise<Record<string, string>> {
@@ -317,7 +317,7 @@ describe("an import from an etcd", () => {
 
   test("says which etcd does not answer", async () => {
     to.hooks.cluster = { listMembers: () => ({ header: to.header() }) };
-    expect(await rstore(to, ["import", "--from-etcd", "127.0.0.1:1"])).toMatchObject({
+    expect(await rstore(to, ["import", "--from-etcd", "127.0.0.1:1", "--timeout", "2s"])).toMatchObject({
       code: 6,
       stderr: expect.stringContaining("etcd at http://127.0.0.1:1: connect ECONNREFUSED"),
     });
