@@ -65,7 +65,7 @@ describe("keys", () => {
 
   test("a person who lists a range without an end learns of --prefix", async () => {
     for (const key of ["a/1", "a/2", "b"]) await rstore(at("put", key, "1"));
-    const notice = async (options: Options, ...argv: string[]) =>
+    const notice = async (options: Parameters<typeof rstore>[1], ...argv: string[]) =>
       (await rstore(at("range", ...argv), options)).stderr.includes("--prefix");
     const person = { stderrIsTTY: true };
     expect(await notice(person, "a/")).toBe(true);
