@@ -7,7 +7,7 @@ import { RstoreError } from "./errors.ts";
 import { normalUrl } from "./normal-url.ts";
 import { callablePeerUrl, peerPortError, requiresTls } from "./peer-url.ts";
 import type { CallOptions, TlsOptions } from "./types.ts";
-import { callUnary } from "./unary.ts";
+import { callUnary, type UnaryOptions } from "./unary.ts";
 
 /** The identity of a replica, from its disk. */
 export interface Identity {
@@ -63,8 +63,8 @@ export class MembershipClient {
 
   /** Creates a cluster on this blank replica. Repeating the call with the same ids succeeds. */
   async bootstrap(clusterId: bigint, memberId: bigint, options: CallOptions = {}): Promise<void> {
-    // Repeating it is as safe as repeating a read.
-    await this.#call(MembershipService.method.bootstrap, { clusterId, memberId }, options, false);
+    const request = { clusterId, memberId };
+    await this.#call(MembershipService.method.bootstrap, request, { ...options, isIdempotent: true }, true);
   }
 
   /**
@@ -132,7 +132,7 @@ export class MembershipClient {
   #call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: CallOptions & { readonly isRetried?: boolean },
+    options: CallOptions & Pick<UnaryOptions<O>, "isIdempotent" | "isRetried">,
     write: boolean,
   ): Promise<MessageShape<O>> {
     return callUnary(this.#endpoints, method, request, {
