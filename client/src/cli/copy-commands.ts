@@ -67,8 +67,8 @@ function addImport(program: Command, io: CliIo): void {
       "after",
       `
 It also accepts the output of \`rstore range -o json\`, of \`etcdctl get "" --prefix -w json\`, and of
-\`consul kv export | jq -c '.[]'\`. Each key is a separate change. If the import is interrupted, run it again. --encoding
-applies to the prefixes.
+\`consul kv export | jq -c '.[]'\`. Each key is a separate change, which stays if the import fails, also with code 4 or 6.
+If the import is interrupted, run it again. --encoding applies to the prefixes.
 
 With --from-etcd it writes the keys that differ from the etcd, and compares both at the end. It never writes to the etcd.
 If rstore has keys under the prefix already, writing needs --overwrite, and deleting needs --delete-extra.

@@ -1,11 +1,13 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
+import { shortened } from "@rstore/proto/words/shortened";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
 import { putOperation } from "../../operations.ts";
 import { codeOfSignal, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
+import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
@@ -28,6 +30,7 @@ export interface ImportOptions {
 
 /** An import that has started waits this long for an unreachable cluster. */
 const patienceMs = 60_000;
+const shownKeyMaxCharacters = 100;
 
 interface Counts {
   imported: number;
@@ -64,8 +67,8 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     } catch (error) {
       await window.settled().catch(() => {});
       const signal = endedBy && new CliError(codeOfSignal(endedBy), `${name}: ended by ${endedBy}`);
-      const { failedLine, doneLine } = window;
-      throw stopped(signal ?? error, name, { failedLine, doneLine: dryRun ? 0 : doneLine });
+      const rest = dryRun ? "" : importedText(window, counts);
+      throw stopped(signal ?? error, name, window, rest);
     }
   };
   try {
@@ -164,18 +167,19 @@ async function put(
   }
 }
 
-/** `doneLine` is 0 when nothing was put. */
-function stopped(
-  error: unknown,
-  name: string,
-  { failedLine, doneLine }: Pick<PutWindow, "failedLine" | "doneLine">,
-): unknown {
-  const rest =
-    doneLine === 0
-      ? ""
-      : `. The lines up to ${doneLine} are imported: continue with --from-line ${doneLine + 1}`;
-  if (failedLine !== undefined && error instanceof RstoreError) {
-    const message = `${name}, line ${failedLine}: ${error.message}${rest}`;
+/** Continues the message of a failure. Puts run concurrently, so those after a failed one may have succeeded. */
+function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts): string {
+  if (doneLine > 0) {
+    const later = failedLine === undefined ? "" : ", and later ones may be";
+    return `. The lines up to ${doneLine} are imported${later}: continue with --from-line ${doneLine + 1}`;
+  }
+  return imported === 0 ? "" : `. The import has written ${numberText(imported)} ${plural(imported, "key")}`;
+}
+
+function stopped(error: unknown, name: string, { failedLine, failedKey }: PutWindow, rest: string): unknown {
+  if (failedKey !== undefined && error instanceof RstoreError) {
+    const key = shortened(printable(failedKey, "utf8"), shownKeyMaxCharacters);
+    const message = `${name}, line ${failedLine}: key ${key}: ${error.message}${rest}`;
     return new CliError(exitCodeFrom(error), message, { cause: error });
   }
   if (error instanceof CliError)

@@ -23,7 +23,7 @@ export class PutWindow<T extends Item = Item> {
   #pending: Pending[] = [];
   #bytes = 0;
   #doneLine = 0;
-  #failure: { readonly error: unknown; readonly line: number } | undefined;
+  #failure: { readonly error: unknown; readonly line: number; readonly key: Uint8Array } | undefined;
   /**
    * Until the first put succeeds, keys are put one at a time. An error that affects all of them is then reported only
    * once.
@@ -42,6 +42,10 @@ export class PutWindow<T extends Item = Item> {
 
   get failedLine(): number | undefined {
     return this.#failure?.line;
+  }
+
+  get failedKey(): Uint8Array | undefined {
+    return this.#failure?.key;
   }
 
   /** True if no put is pending. */
@@ -67,7 +71,7 @@ export class PutWindow<T extends Item = Item> {
         },
         (error: unknown) => {
           // An import continues at the first line that failed.
-          if (this.#failure === undefined || line < this.#failure.line) this.#failure = { error, line };
+          if (this.#failure === undefined || line < this.#failure.line) this.#failure = { error, line, key };
         },
       )
       .then(() => {
