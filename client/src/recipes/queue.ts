@@ -129,6 +129,18 @@ export class Queue {
       const result = await whileHeld(this.#store, { key: `claim/${id}`, token, lease }, () =>
         task({ value, token, signal: either }),
       );
+      if (await this.#remove(id, token)) return result;
+      const message = `the claim of job ${id} ended before the task did, so another worker repeats the job`;
+      throw new RstoreError("lease-not-found", message);
+    } finally {
+      // This also deletes the claim.
+      await lease.revoke().catch(() => {});
+    }
+  }
+
+  /** Removes a job whose task has returned. Returns false if the claim has ended. */
+  async #remove(id: string, token: bigint): Promise<boolean> {
+    try {
       const { succeeded } = await this.#store.txn({
         compares: [{ key: `claim/${id}`, createRevision: token }],
         success: [
@@ -136,12 +148,12 @@ export class Queue {
           { type: "delete", key: `claim/${id}` },
         ],
       });
-      if (succeeded) return result;
-      const message = `the claim of job ${id} ended before the task did, so another worker repeats the job`;
-      throw new RstoreError("lease-not-found", message);
-    } finally {
-      // This also deletes the claim.
-      await lease.revoke().catch(() => {});
+      return succeeded;
+    } catch (error) {
+      if (!(error instanceof RstoreError)) throw error;
+      const { reason, outcome, facts } = error;
+      const message = `the task of job ${id} is done, but the call to remove the job failed, so the job may be repeated: ${error.message}`;
+      throw new RstoreError(reason, message, { outcome, facts, cause: error });
     }
   }
 
