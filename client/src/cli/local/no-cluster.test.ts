@@ -1,17 +1,30 @@
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { scale } from "./scale.ts";
 import { describeLocal } from "./status.ts";
 
-test("status and scale don't deny a cluster that has data but no processes.json", async () => {
+const io = { stdin: process.stdin, stdout: process.stdout, stderr: process.stderr, env: {}, cwd: "/" };
+
+function emptyFolder(): string {
   const data = mkdtempSync(join(tmpdir(), "rstore-no-cluster-"));
   onTestFinished(() => rmSync(data, { recursive: true }));
-  const io = { stdin: process.stdin, stdout: process.stdout, stderr: process.stderr, env: {}, cwd: "/" };
+  return data;
+}
+
+test("status and scale don't deny a cluster that has data but no processes.json", async () => {
+  const data = emptyFolder();
   expect(() => describeLocal(data, io)).toThrow("there is no local cluster");
-  mkdirSync(join(data, "replica-0"));
+  mkdirSync(join(data, "replica-1"));
   const advice = /processes\.json is missing: .*the ports that it had/;
   expect(() => describeLocal(data, io)).toThrow(advice);
   await expect(scale(3, { data, waitMs: 0, onProgress: () => {} }, io)).rejects.toThrow(advice);
+});
+
+test("status doesn't deny a cluster that has no status.json", () => {
+  const data = emptyFolder();
+  const keeper = { version: 1, clientPort: 4001, peerPort: 4101, metricsPort: 4201, kept: 3 };
+  writeFileSync(join(data, "processes.json"), JSON.stringify(keeper));
+  expect(() => describeLocal(data, io)).toThrow(/status\.json is missing in .*rstore local up/);
 });
