@@ -10,9 +10,10 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { appendFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
@@ -20,6 +21,8 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
 import { wireError } from "../../testing/fake-replica.ts";
+import { BackupWriter } from "./format/backup-writer.ts";
+import { entryFromName } from "./targets/backup-name.ts";
 
 async function* readBackup({ afterRevision }: ReadBackupRequest) {
   const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 50n, timeMs: BigInt(Date.now()) };
@@ -57,6 +60,17 @@ describe("a full copy", () => {
     return { folder, backup };
   }
 
+  /** Writes the backup that the last part of `namedAs` describes. */
+  async function writeWithoutChanges(path: string, namedAs: string = path): Promise<void> {
+    const { clusterId, afterRevision, revision } = entryFromName(basename(namedAs), 0)!;
+    const content = { clusterId, afterRevision, revision, time: "", clusterVersion: 1, writtenBy: "test" };
+    writeFileSync(path, "");
+    const options = { compression: "none", key: undefined } as const;
+    const writer = new BackupWriter(content, options, (chunk) => appendFile(path, chunk));
+    await writer.begin();
+    await writer.end(0);
+  }
+
   function breakLink(path: string): void {
     rmSync(path);
     symlinkSync("unmounted", path);
@@ -75,11 +89,30 @@ describe("a full copy", () => {
     expect(verified.stdout + verified.stderr).toContain("Mount the target");
   });
 
-  test.each<[string, (path: string) => void]>([
+  test.each<[string, (paths: readonly string[]) => void]>([
+    ["is empty", ([copy]) => truncateSync(copy!)],
+    ["has another content", ([copy]) => writeFileSync(copy!, "<html>Not Found</html>")],
+    ["is followed by an empty increment", ([, increment]) => truncateSync(increment!)],
+  ])("that %s is not continued by increments", async (_, damage) => {
+    const { folder, backup } = await place();
+    const names = ["20-full", "30-after-0000000000000020", "50-after-0000000000000030"];
+    const paths = names.map((name) =>
+      join(folder, `00000000000000c1-00000000000000${name}-20200101T000000.000Z.backup`),
+    );
+    for (const path of paths) await writeWithoutChanges(path);
+    const increment = async () => JSON.parse((await backup("create", "--incremental")).stdout);
+    expect(await increment()).toMatchObject({ afterRevision: 50 });
+    damage(paths);
+    expect(await increment()).toMatchObject({ afterRevision: 0 });
+    expect(await increment()).toMatchObject({ afterRevision: 50 });
+  });
+
+  test.each<[string, (path: string) => unknown]>([
     ["a link without its target", breakLink],
     ["empty", (path) => truncateSync(path)],
     ["cut off", (path) => truncateSync(path, statSync(path).size - 1)],
     ["changed", (path) => writeFileSync(path, readFileSync(path).fill(0, statSync(path).size - 8))],
+    ["another backup", (path) => writeWithoutChanges(path, path.replace("50-full", "40-full"))],
   ])("that is %s does not let --keep delete the encrypted copy before it", async (_, damage) => {
     const { folder, backup } = await place();
     const keyFile = join(folder, "key");
@@ -91,7 +124,7 @@ describe("a full copy", () => {
       JSON.parse((await backup("create", "--encryption-key-file", keyFile)).stdout).name;
     for (const name of names) renameSync(join(folder, await copy()), join(folder, name));
     await copy();
-    damage(join(folder, names[2]!));
+    await damage(join(folder, names[2]!));
     const { stdout, stderr } = await backup("delete", "--keep", "1d");
     expect(JSON.parse(stdout)).toMatchObject({ deleted: [{ name: names[0] }] });
     expect(stderr).toContain(names[2]);

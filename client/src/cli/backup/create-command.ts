@@ -14,7 +14,7 @@ import type { FollowOptions } from "./follow.ts";
 import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
 import { openBackup } from "./open-backup.ts";
-import { newestReached } from "./plan-restore.ts";
+import { newestChains } from "./plan-restore.ts";
 import { refuseUnencrypted } from "./refuse-unencrypted.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { FileTarget } from "./targets/file-target.ts";
@@ -183,17 +183,28 @@ async function continued(
   const broken = entries.findLast(({ isBrokenLink }) => isBrokenLink);
   if (broken !== undefined) say(`${broken.name} is a link without its target: no increment can depend on it`);
   const found: BackupEntry[] = [];
-  for (const entry of newestReached(entries, target.name)) {
-    try {
-      // A restore takes one key for all of its backups.
-      await (await openBackup(target, entry, key)).close();
-      found.push(entry);
-    } catch (error) {
-      const why = error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);
-      say(`${why}: no increment can follow it`);
-    }
+  for (const files of newestChains(entries, target.name)) {
+    const why = await whyUnusable(target, files, key);
+    if (why === undefined) found.push(files.at(-1)!);
+    else say(`${why}: no increment can follow it`);
   }
   return found;
+}
+
+/** Reads only a few headers, because this precedes each increment. A restore takes one key for all of its backups. */
+async function whyUnusable(
+  target: BackupTarget,
+  files: readonly BackupEntry[],
+  key: CreateOptions["key"],
+): Promise<string | undefined> {
+  for (const entry of new Set([files.at(-1)!, files[0]!, ...files.filter(({ bytes }) => bytes === 0)])) {
+    try {
+      await (await openBackup(target, entry, key)).close();
+    } catch (error) {
+      return error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);
+    }
+  }
+  return undefined;
 }
 
 /** The folder is created with the first backup. */

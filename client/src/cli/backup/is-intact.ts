@@ -1,5 +1,6 @@
 import { BackupError } from "./backup-error.ts";
 import { BackupReader } from "./format/backup-reader.ts";
+import { expectNamedSo } from "./open-backup.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -11,11 +12,11 @@ interface CheckOptions {
 /** Reads a full copy before `--keep` deletes the backups that it replaces, and reports a copy that can't replace them. */
 export async function isIntact(
   target: BackupTarget,
-  { name }: BackupEntry,
+  copy: BackupEntry,
   { say, progress }: CheckOptions,
 ): Promise<boolean> {
   try {
-    await BackupReader.check(name, target.read(name), progress);
+    expectNamedSo(copy, await BackupReader.check(copy.name, target.read(copy.name), progress));
     return true;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;

@@ -1,5 +1,6 @@
 import { BackupError } from "./backup-error.ts";
 import { BackupReader } from "./format/backup-reader.ts";
+import type { BackupHeader } from "./format/header.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -10,11 +11,22 @@ export async function openBackup(
   key: Uint8Array | undefined,
 ): Promise<BackupReader> {
   const reader = await BackupReader.open(entry.name, target.read(entry.name), key);
-  const { clusterId, afterRevision, revision } = reader.header;
-  const isNamedSo =
-    clusterId === entry.clusterId && afterRevision === entry.afterRevision && revision === entry.revision;
-  if (isNamedSo) return reader;
-  await reader.close();
+  try {
+    expectNamedSo(entry, reader.header);
+  } catch (error) {
+    await reader.close();
+    throw error;
+  }
+  return reader;
+}
+
+/** Throws a BackupError if the name of a backup describes another one. */
+export function expectNamedSo(
+  entry: BackupEntry,
+  { clusterId, afterRevision, revision }: BackupHeader,
+): void {
+  if (clusterId === entry.clusterId && afterRevision === entry.afterRevision && revision === entry.revision)
+    return;
   const after = afterRevision === 0 ? "" : `after revision ${afterRevision} `;
   throw new BackupError(
     `${entry.name} was renamed: it contains cluster ${clusterId} ${after}up to revision ${revision}`,

@@ -51,14 +51,21 @@ export function clustersIn(entries: readonly BackupEntry[]): readonly string[] {
 
 /** The newest backup of each cluster that a restore can reach. The cluster with the newest one comes first. */
 export function newestReached(entries: readonly BackupEntry[], place: string): readonly BackupEntry[] {
+  return newestChains(entries, place).map((files) => files.at(-1)!);
+}
+
+/** For each cluster, the full copy and the increments that lead to its newest state. The newest state comes first. */
+export function newestChains(
+  entries: readonly BackupEntry[],
+  place: string,
+): readonly RestorePlan["files"][] {
   const clusters = new Set(entries.map(({ clusterId }) => clusterId));
   return [...clusters]
     .map((clusterId) => backupsOf(entries, clusterId))
     .filter((own) => own.some(({ afterRevision }) => afterRevision === 0))
     .map((own) => planRestore(own, place).files)
     .filter((files) => !files.some(({ isBrokenLink }) => isBrokenLink))
-    .map((files) => files.at(-1)!)
-    .sort((a, b) => b.timeMs - a.timeMs);
+    .sort((a, b) => b.at(-1)!.timeMs - a.at(-1)!.timeMs);
 }
 
 /** The backups of one cluster. Throws a BackupError that names the other clusters if it has none. */

@@ -65,7 +65,11 @@ export class BackupReader {
   }
 
   /** Checks that a file is complete, and that the checksums of its blocks are right. This needs no key. */
-  static async check(name: string, chunks: AsyncIterable<Uint8Array>, progress?: () => void): Promise<void> {
+  static async check(
+    name: string,
+    chunks: AsyncIterable<Uint8Array>,
+    progress?: () => void,
+  ): Promise<BackupHeader> {
     const source = new ByteSource(chunks);
     try {
       const { header } = await readHeader(source, name);
@@ -74,6 +78,7 @@ export class BackupReader {
         progress?.();
       }
       await reader.#expectEnd();
+      return header;
     } finally {
       await source.close();
     }
