@@ -1,6 +1,6 @@
-import { existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
 import type { RestoreResult, SurvivorReport } from "@rstore/proto/backup/restore-stream";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -13,6 +13,8 @@ import { tools } from "./tools.ts";
 const failed = (error: Error): never => {
   throw error;
 };
+
+const busy = Object.assign(new Error("resource busy or locked"), { code: "EBUSY" });
 
 /** The directory of a member with one key, and the place for the new one. */
 async function directoriesForTest() {
@@ -57,9 +59,39 @@ test("the new directory takes the place of the old one, which it contains", asyn
 test("a replacement that was interrupted between its steps is finished (B9)", async () => {
   const { old, recovered, memberId } = await directoriesForTest();
   const { clusterId } = await recover(old, recovered);
+  writeFileSync(join(old, "host.key"), "");
   renameSync(old, join(recovered, `removed-${memberId}`));
   expect(await finishReplacement({ old, recovered, memberId })).toBe(true);
   expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
+  expect(readdirSync(old)).toContain("host.key");
+});
+
+test("files of the user keep their paths, and those of the old member are set aside", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const [own, foreign] = [
+    ["incoming/data.mdb", "damaged-store/data.mdb", "removed-0123456789abcdef/superblock"],
+    ["certificates/host.key", "snapshots/first.backup"],
+  ];
+  for (const name of [...own, ...foreign]) {
+    mkdirSync(dirname(join(old, name)));
+    writeFileSync(join(old, name), "");
+  }
+  await recover(old, recovered, memberId);
+  expect([...own, ...foreign].filter((name) => existsSync(join(old, name)))).toEqual(foreign);
+});
+
+test("a folder of the user that can't be moved is named, and the recovery is complete", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const { clusterId } = await recover(old, recovered);
+  for (const name of ["backups", "certificates"]) mkdirSync(join(old, name));
+  const { rename } = systemFiles;
+  const spy = vi
+    .spyOn(systemFiles, "rename")
+    .mockImplementation((from, to) => (from.endsWith("backups") ? Promise.reject(busy) : rename(from, to)));
+  onTestFinished(() => spy.mockRestore());
+  await expect(replaceDirectory({ old, recovered, memberId })).rejects.toThrow(/is recovered.*"backups"/);
+  expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
+  expect(readdirSync(old)).toContain("certificates");
 });
 
 test("an interrupted recovery begins again, and the old directory stays whole", async () => {
@@ -74,7 +106,6 @@ test("an interrupted recovery begins again, and the old directory stays whole", 
 test("a mount point is refused with advice, and no copy stays beside it", async () => {
   const { old, recovered, memberId } = await directoriesForTest();
   await recover(old, recovered);
-  const busy = Object.assign(new Error("resource busy or locked"), { code: "EBUSY" });
   const rename = vi.spyOn(systemFiles, "rename").mockRejectedValueOnce(busy);
   onTestFinished(() => rename.mockRestore());
   await expect(replaceDirectory({ old, recovered, memberId })).rejects.toThrow(/mount point.*--data-dir/);

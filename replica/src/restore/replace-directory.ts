@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
 import { FatalError } from "../errors.ts";
+import { foreignNames } from "../storage/foreign-files.ts";
 import { durableRename, layoutOf } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
@@ -30,7 +31,7 @@ export async function replaceDirectory(replacement: Replacement): Promise<void> 
     const message = `${old} is a mount point, so --in-place can't move it, and it is unchanged: give --data-dir ${join(old, "new")} instead, and start the replica on that folder`;
     throw new FatalError("wrongDirectory", message, { cause });
   }
-  await durableRename(files, recovered, old);
+  await putInPlace(replacement);
 }
 
 /**
@@ -39,11 +40,29 @@ export async function replaceDirectory(replacement: Replacement): Promise<void> 
  */
 export async function finishReplacement(replacement: Replacement): Promise<boolean> {
   const { old, recovered } = replacement;
-  if (await isThere(asideIn(recovered, replacement))) await durableRename(files, recovered, old);
+  if (await isThere(asideIn(recovered, replacement))) await putInPlace(replacement);
   else if (await isThere(old)) await files.remove(recovered);
   const found = await readSuperblock(files, layoutOf(old).superblock);
   if (found.kind === "found") return formatId(found.superblock.memberId) !== replacement.memberId;
   return found.kind === "missing" && !(await hasData(old));
+}
+
+/** Files of the user, such as certificates or backups, keep their paths. A replica may delete what stays with the old data. */
+async function putInPlace(replacement: Replacement): Promise<void> {
+  const { old, recovered } = replacement;
+  const aside = asideIn(recovered, replacement);
+  const stuck: string[] = [];
+  for (const name of await foreignNames(files, layoutOf(aside))) {
+    await durableRename(files, join(aside, name), join(recovered, name)).catch(
+      (error: NodeJS.ErrnoException) => {
+        stuck.push(`"${name}" (${error.code})`);
+      },
+    );
+  }
+  await durableRename(files, recovered, old);
+  if (stuck.length === 0) return;
+  const message = `${old} is recovered, but ${stuck.join(", ")} could not be moved back from ${asideIn(old, replacement)}, which a replica may delete: move or mount that elsewhere, and then start the replica`;
+  throw new FatalError("wrongDirectory", message);
 }
 
 function asideIn(directory: string, { memberId }: Replacement): string {

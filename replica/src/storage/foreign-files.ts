@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { FatalError } from "../errors.ts";
-import type { Layout } from "./layout.ts";
+import { type Layout, REMOVED_PREFIX } from "./layout.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { parseSegmentName, unfinishedName } from "./segments/segment-maker.ts";
 
@@ -22,6 +22,15 @@ export async function foreignFile(files: FileSystem, layout: Layout): Promise<st
     if (name !== undefined) return join(folder, name);
   }
   return undefined;
+}
+
+/** The names in a closed data directory that belong to others. `snapshots` then exists only if it has files of others. */
+export async function foreignNames(files: FileSystem, layout: Layout): Promise<readonly string[]> {
+  const own = Object.values(layout).filter((path) => path !== layout.snapshots);
+  const names = await files.list(layout.directory);
+  return names.filter(
+    (name) => !name.startsWith(REMOVED_PREFIX) && !own.includes(join(layout.directory, name)),
+  );
 }
 
 /** Only the first start is refused. A file that appears later must not keep a member from starting. */
