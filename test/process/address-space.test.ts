@@ -11,18 +11,14 @@ it.skipIf(announced(process.platform !== "linux" && "only Linux shows the limit 
     const replica = cluster.replica(0);
     await cluster.write("kept", "value");
     await replica.stop();
-    const command = [
-      'ulimit -v 16000000; exec "$@"',
-      "sh",
-      process.execPath,
-      replicaBinary,
-      ...replica.flags,
-    ];
-    const { status, stderr } = spawnSync("sh", ["-c", ...command], {
-      env: cleanEnvironment(),
-      encoding: "utf8",
-    });
-    expect([status, stderr]).toEqual([64, expect.stringContaining("ulimit -v")]);
+    // The second limit has room for the store, but not for a snapshot beside it.
+    for (const gib of [16, 100]) {
+      const script = `ulimit -v ${gib * 1024 ** 2}; exec "$@"`;
+      const command = [script, "sh", process.execPath, replicaBinary, ...replica.flags];
+      const options = { env: cleanEnvironment(), encoding: "utf8", timeout: 60_000 } as const;
+      const { status, stderr } = spawnSync("sh", ["-c", ...command], options);
+      expect([status, stderr]).toEqual([64, expect.stringContaining("ulimit -v")]);
+    }
     await replica.start();
     expect(await cluster.client().getText("kept")).toBe("value");
   },
