@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { systemFiles } from "./system/system-files.ts";
 import { useTestFolder } from "./testing/use-test-folder.ts";
 
 const { at, open } = useTestFolder();
@@ -18,6 +19,14 @@ it.each(["log", "log/app.log", "snapshots/first.backup", "incoming/mail"])(
     expect(existsSync(at("data", name))).toBe(true);
   },
 );
+
+it("the error for a log/ that is a mount point says so", async () => {
+  mkdirSync(at("data", "log"), { recursive: true });
+  const busy = Object.assign(new Error("resource busy or locked"), { code: "EBUSY" });
+  const remove = vi.spyOn(systemFiles, "remove").mockRejectedValue(busy);
+  onTestFinished(() => remove.mockRestore());
+  await expect(open(at("data"))).rejects.toThrow("none of them may be a mount point");
+});
 
 it("a later start removes only the replica's own snapshots", async () => {
   await (await open(at("data"))).close();

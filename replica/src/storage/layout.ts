@@ -79,14 +79,17 @@ export function unusable(directory: string, cause: unknown): FatalError {
   if (cause instanceof FatalError) return cause;
   const { message, code } = cause as NodeJS.ErrnoException;
   const reason = diskReason(cause) ?? "directoryUnusable";
-  const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";
-  const hint =
-    reason === "diskFull"
-      ? `the disk is full; ${FULL_DISK_ADVICE}`
-      : `it must be a directory that this user may write to${owner}`;
+  const hint = reason === "diskFull" ? `the disk is full; ${FULL_DISK_ADVICE}` : adviceFor(code);
   return new FatalError(reason, `the data directory ${directory} cannot be used (${message}): ${hint}`, {
     cause,
   });
+}
+
+function adviceFor(code: string | undefined): string {
+  if (code === "EBUSY")
+    return "a replica renames and deletes the folders in it, so none of them may be a mount point";
+  const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";
+  return `it must be a directory that this user may write to${owner}`;
 }
 
 /** Called when the process is about to end. If it fails, the damage is detected again later. */
