@@ -120,17 +120,22 @@ function changeOptions(context: CommandContext, timeoutMs: number): ChangeOption
   return { timeoutMs, tls: context.peerTls, onProgress: (line) => context.progress(line) };
 }
 
-/** Calls a replica at a URL from the arguments, which may be wrong. */
+function givenPeerAdvice(error: RstoreError): string | undefined {
+  if (error.reason === "unimplemented") return "give the URL of a replica's peer port, 4101 by default";
+  if (isPeerPortUnreached(error)) {
+    return "check that this is a replica's peer port, 4101 by default, that the replica runs, and that no firewall blocks this host";
+  }
+  return error.reason === "deadline-exceeded" ? "see the log of that replica" : undefined;
+}
+
+/** Calls a replica at a URL from the arguments, which may be wrong. It answers without the other members. */
 async function atGivenPeer<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
     if (!(error instanceof RstoreError)) throw error;
-    if (error.reason !== "unimplemented" && !isPeerPortUnreached(error)) throw error;
-    const advice =
-      error.reason === "unimplemented"
-        ? "give the URL of a replica's peer port, 4101 by default"
-        : "check that this is a replica's peer port, 4101 by default, that the replica runs, and that no firewall blocks this host";
+    const advice = givenPeerAdvice(error);
+    if (advice === undefined) throw error;
     const message = `${error.message}; ${advice}`;
     throw new CliError(exitCodeFrom(error), message, { cause: error });
   }
@@ -279,10 +284,12 @@ export async function reset(context: CommandContext, peerUrl: string): Promise<v
   const removedIndex = identity.removed
     ? identity.removedIndex
     : await removalIndex(context, identity.clusterId, identity.memberId);
-  const memberId = await withMembershipClient(
-    peerUrl,
-    (replica) => replica.reset(identity.clusterId, identity.memberId, removedIndex),
-    peerOptions(context),
+  const memberId = await atGivenPeer(
+    withMembershipClient(
+      peerUrl,
+      (replica) => replica.reset(identity.clusterId, identity.memberId, removedIndex),
+      peerOptions(context),
+    ),
   );
   await context.print(
     { memberId: idText(memberId), removedMemberId: idText(identity.memberId) },

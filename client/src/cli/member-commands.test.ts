@@ -422,6 +422,17 @@ test.each(["member add", "bootstrap", "reset"])(
   },
 );
 
+test.each(["bootstrap", "reset"])("%s without an answer does not blame the majority", async (command) => {
+  const removed = { clusterId: 0xc1n, removed: true, removedIndex: 5n };
+  newcomer.hooks.membership = {
+    getIdentity: () => identity(command === "reset" ? removed : {}),
+    [command]: () => new Promise(() => {}),
+  };
+  const failed = await rstore(command, "--peer-url", newcomer.url, "--timeout", "2s");
+  expect(failed).toMatchObject({ code: 5, stderr: expect.stringContaining("see the log of that replica") });
+  expect(failed.stderr).not.toContain("majority");
+});
+
 test.each(["member remove c --wait 1s", "member invite", "move-leader"])(
   "%s says that it needs the leader's peer port, if it reaches only the client port",
   async (words) => {
