@@ -134,7 +134,7 @@ async function converse(seed: number): Promise<void> {
     caller.finish();
     return [caller.problems, errors, isOver()];
   };
-  await expect.poll(goOn, { interval: 1 }).toEqual([[], [], true]);
+  await expect.poll(goOn, { interval: 1, timeout: timeoutMs }).toEqual([[], [], true]);
   expect([...heard.keys()]).toEqual([...caller.requests.keys()]);
   for (const request of caller.requests.values()) {
     expectWhole(request, heard.get(request.id)!, caller.caller.body(request.id));
