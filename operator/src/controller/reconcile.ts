@@ -4,6 +4,7 @@ import { type Plan, plan } from "../plan/plan.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { backupStatus } from "../platform/kubernetes/backup/keep-backup.ts";
 import { labelSelectorOf, selectorLabels } from "../platform/kubernetes/names.ts";
+import { hasUnowned } from "../platform/kubernetes/read-owned.ts";
 import { ignoredRestart } from "../platform/kubernetes/restart-request.ts";
 import { lacksPods, retryPods } from "../platform/kubernetes/retry-pods.ts";
 import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
@@ -122,6 +123,8 @@ export class Reconciler {
       observeStore(this.#parts, memory, store, resource),
     );
     const { input, objects, status } = context;
+    // To take the objects over would undo a deletion with `--cascade=orphan` that came after the resource was read.
+    if (!input.deleting && hasUnowned(objects) && (await this.#isDeleted(store))) return 0;
     const planned = plan(input);
     const failure = await takeSteps(this.#parts, memory, planned, context);
     await this.#writeStatus(await this.#withRefusal(planned, failure, context), context);
@@ -136,6 +139,11 @@ export class Reconciler {
     const isDone = isSettled && !input.deleting && !lacksPods(input) && !waitsForUnwatched(objects);
     if (isDone) memory.rest = { ...objects, resource: status.resource };
     return planned.requeueAfterSeconds * 1000;
+  }
+
+  async #isDeleted({ namespace, name, uid }: Store): Promise<boolean> {
+    const metadata = (await this.#parts.client.read(refOf(namespace, name)))?.metadata;
+    return metadata?.uid !== uid || metadata.deletionTimestamp !== undefined;
   }
 
   /** Reports a lasting refusal in status, and once as an Event. */

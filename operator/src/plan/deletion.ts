@@ -13,6 +13,11 @@ export function planDeletion(view: View): Outcome {
     findings: [progress("Deleting", `the store is being deleted; ${reason}`)],
   });
   if (view.input.spec.whenDeleted === "Retain") return finish("claims are kept");
+  if (view.input.isOrphaning === true) {
+    return finish(
+      "claims are kept: the store was deleted with --cascade=orphan, or has not taken its objects over",
+    );
+  }
   if (clusterIdsOf(view.input).length > 1) {
     return finish("claims are kept: they carry data of more than one cluster");
   }

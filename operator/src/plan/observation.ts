@@ -31,6 +31,8 @@ export interface PlanInput {
   readonly generation: number;
   /** The resource is being deleted. */
   readonly deleting: boolean;
+  /** With `deleting`: the objects of the store are to outlive the resource, as after `--cascade=orphan`. */
+  readonly isOrphaning?: boolean;
   readonly spec: PlanSpec;
   readonly status: ReplicatedStoreStatus;
   /** Every slot that has a claim or a process, or that the platform keeps a process in, in any order. */

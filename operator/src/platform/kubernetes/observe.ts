@@ -32,6 +32,7 @@ import { memberIn, names, ports, slotOf, templateHashLabel, voterLabel } from ".
 import { damageOf, isReady, replicaFromPod, unreadySince } from "./observe-pod.ts";
 import type { Obstacle as OwnObstacle } from "./ownership.ts";
 import { isBeingRecreated, slotsKept } from "./pod-owners.ts";
+import { hasUnowned } from "./read-owned.ts";
 import { type Place, type ReadPlaces, readPlaces, servingPlace } from "./read-places.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
 import { type ReadEvents, readWarnings } from "./read-warnings.ts";
@@ -101,6 +102,8 @@ export async function observe(parts: InputParts): Promise<Observation> {
     now: nowMs,
     generation: resource.metadata.generation ?? 0,
     deleting: resource.metadata.deletionTimestamp !== undefined,
+    // The garbage collector removes its finalizer after the owners, and the resource was read before the objects.
+    isOrphaning: resource.metadata.finalizers?.includes("orphan") === true || hasUnowned(objects),
     spec: {
       ...planSpec(store.spec),
       restores: store.spec.restoreFrom !== undefined,

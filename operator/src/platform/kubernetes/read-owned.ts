@@ -1,7 +1,7 @@
 import type { KubeClient } from "../../kube/kube-client.ts";
 import type { KubernetesObject, V1PodDisruptionBudget, V1StatefulSet } from "../../kube/objects.ts";
 import { names, objectKey } from "./names.ts";
-import { type Obstacle, obstacleFrom } from "./ownership.ts";
+import { hasOwner, type Obstacle, obstacleFrom } from "./ownership.ts";
 import type { Store } from "./store.ts";
 
 /** The store's objects other than pods and claims. Objects of others are left out. */
@@ -36,4 +36,9 @@ export async function readOwned(client: KubeClient, store: Store): Promise<Owned
     others: new Map(others.flatMap((found) => (own(found) ? [[objectKey(found!), found!]] : []))),
     obstacles: all.flatMap((found) => obstacleFrom(store, found) ?? []).filter(isNeeded),
   };
+}
+
+/** Whether an object has no owner: `--cascade=orphan` has released it, or the store has not taken it over yet. */
+export function hasUnowned({ statefulSet, budget, others }: OwnedObjects): boolean {
+  return [statefulSet, budget, ...others.values()].some((found) => found !== undefined && !hasOwner(found));
 }
