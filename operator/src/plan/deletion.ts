@@ -31,7 +31,7 @@ export function planDeletion(view: View): Outcome {
     };
   }
   const claims = slots.filter(({ claim }) => claim !== undefined);
-  if (claims.length === 0) return finish("nothing is left");
+  if (claims.length === 0) return finish("no claim with its labels is left");
   const steps = claims.flatMap(({ index, claim }): Step[] =>
     claim === undefined || claim.deleting
       ? []

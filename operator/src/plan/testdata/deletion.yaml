@@ -57,10 +57,10 @@ given:
   spec: { replicas: 1, whenDeleted: Delete }
   slots: []
 steps:
-  - "finishDeletion # nothing is left"
+  - "finishDeletion # no claim with its labels is left"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
-  Progressing: "True Deleting: the store is being deleted; nothing is left"
+  Progressing: "True Deleting: the store is being deleted; no claim with its labels is left"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
 ---
 title: "Delete: a paused store is deleted, too (E24)"
@@ -69,10 +69,10 @@ given:
   spec: { replicas: 1, paused: true, whenDeleted: Delete }
   slots: []
 steps:
-  - "finishDeletion # nothing is left"
+  - "finishDeletion # no claim with its labels is left"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
-  Progressing: "True Deleting: the store is being deleted; nothing is left"
+  Progressing: "True Deleting: the store is being deleted; no claim with its labels is left"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
 ---
 title: "Delete: claims of two clusters are kept"
