@@ -23,12 +23,16 @@ export function explainRejected(view: View, slots: readonly number[]): Finding |
  * Reports a start that is in progress, or a process that has just fallen silent. After 25 Events of a StatefulSet,
  * Kubernetes sends one in five minutes, so a refusal of the pod may be unknown for that long.
  */
-export function explainStart({ input }: View, { index, replica, report, kept, claim }: Slot): Finding {
+export function explainStart({ input }: View, slot: Slot): Finding {
+  const { index, replica, report, kept, claim, warning } = slot;
   if (replica?.deleting === true) {
     return progress("MemberStarting", `the process of slot ${index} is ending, and then starts again`);
   }
   if (replica !== undefined && replica.waiting === undefined) {
     return progress("MemberStarting", `the process of slot ${index} runs, but does not answer`);
+  }
+  if (replica !== undefined && warning !== undefined) {
+    return progress("MemberStarting", `the process of slot ${index} has not started yet: ${warning}`);
   }
   const isLate = report.kind === "silent" && input.now - report.since >= CREATED_WITHIN_SECONDS * 1_000;
   const isMissing = kept && replica === undefined && claim?.deleting !== true;

@@ -12,6 +12,19 @@ conditions:
   Progressing: "True StartingReplicas: replicas are being started"
   Degraded: "True PodRejected: Kubernetes refuses to create the pods of slot 1 (rejected: exceeded quota: small): correct spec, or the quotas and admission policies of the namespace"
 ---
+title: "the pod of a member does not start, and Kubernetes has said why"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 70, replica: Starting, warning: "path /mnt/disk does not exist" }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True MemberStarting: the process of slot 1 has not started yet: path /mnt/disk does not exist"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
 title: "the pod of a member is not created, and Kubernetes has not said why"
 given:
   configuration: { voters: a b c, dead: b }

@@ -134,7 +134,7 @@ steps:
   - "restartSlot 0 pod-0 delete # the process serves nothing, and its restore is no longer needed"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the process of slot 0 is starting"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; the process of slot 0 has not started yet: secret keys not found"
   Degraded: "True Rolling: not alive or not caught up: store-0"
 ---
 title: "the status is lost, and the only process needs the Secret of a finished restore: it is replaced"
