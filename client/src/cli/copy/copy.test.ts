@@ -276,6 +276,13 @@ describe("an import", () => {
     expect(stopped.stderr).toMatch(/up to 7 are imported, and later ones may be: .*--from-line 8/);
   });
 
+  test("that gets a signal says that it waits for its writes, and how to end it at once", async () => {
+    to.hooks.operation = () => void process.emit("SIGINT", "SIGINT");
+    const { stderr } = await rstore(to, ["import"], { stdin: '{"key":"a","value":"x"}\n' });
+    expect(stderr).toMatch(/^SIGINT: waiting until .* A second signal ends the import at once\n/);
+    expect(await keysOf(to)).toEqual({ a: "x" });
+  });
+
   test("names the refused key of a line with many keys, and counts those that were written", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "b"

@@ -49,11 +49,14 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
   let endedBy: NodeJS.Signals | undefined;
-  // A second signal ends the process at once.
   const releaseSignals = takeSignals(
     (signal) => {
       endedBy = signal;
       releaseSignals();
+      // Without a majority, the wait takes `patienceMs`.
+      const waiting =
+        "waiting until the lines in progress are written. A second signal ends the import at once";
+      if (!dryRun) context.progress(`${signal}: ${waiting}`);
       source.stream.destroy(new Error(signal));
     },
     ["SIGINT", "SIGTERM", "SIGHUP"],
