@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { lockDirectory } from "@rstore/operator/local";
 import { expect, onTestFinished, test } from "vitest";
 import { scale } from "./scale.ts";
 import { describeLocal } from "./status.ts";
@@ -22,9 +23,14 @@ test("status and scale don't deny a cluster that has data but no processes.json"
   await expect(scale(3, { data, waitMs: 0, onProgress: () => {} }, io)).rejects.toThrow(advice);
 });
 
-test("status doesn't deny a cluster that has no status.json", () => {
+test("status and scale name a missing status.json", async () => {
   const data = emptyFolder();
   const keeper = { version: 1, clientPort: 4001, peerPort: 4101, metricsPort: 4201, kept: 3 };
   writeFileSync(join(data, "processes.json"), JSON.stringify(keeper));
   expect(() => describeLocal(data, io)).toThrow(/status\.json is missing in .*rstore local up/);
+  const lock = lockDirectory(data);
+  onTestFinished(() => lock.release());
+  await expect(scale(3, { data, waitMs: 0, onProgress: () => {} }, io)).rejects.toThrow(
+    "status.json is missing",
+  );
 });

@@ -46,10 +46,10 @@ export async function scale(replicas: number, options: ScaleOptions, io: CliIo):
   for (;;) {
     const resource = readStatusFile(folder);
     expectWanted(folder, replicas);
+    const line = progressLine(resource, replicas);
+    if (line !== told && line !== "") options.onProgress(line);
+    told = line;
     if (resource?.spec.replicas === replicas) {
-      const line = progressOf(resource) || whyNotObserved(resource);
-      if (line !== told && line !== "") options.onProgress(line);
-      told = line;
       if (isSettled(resource)) return { replicas, settled: true };
       expectGoingOn(resource);
     }
@@ -90,6 +90,13 @@ function expectGoingOn({ status, metadata }: StoredResource): void {
   for (const { reason, message } of status.conditions ?? []) {
     if (reason === "ScaleOutGivenUp" || reason === "Paused") throw new LocalError(message);
   }
+}
+
+function progressLine(resource: StoredResource | undefined, replicas: number): string {
+  // The running process writes the file only when the spec or the status changes.
+  if (resource === undefined)
+    return "status.json is missing. If it stays missing, stop the store and start it again";
+  return resource.spec.replicas === replicas ? progressOf(resource) || whyNotObserved(resource) : "";
 }
 
 function progressOf({ status, metadata }: StoredResource): string {
