@@ -5,7 +5,8 @@ import { type Event, Event_EventType, type KeyValue } from "@rstore/proto/etcd/k
 import type { WatchRequestSchema, WatchResponse } from "@rstore/proto/etcd/rpc";
 import { mapKeyFrom } from "../../bytes.ts";
 import type { PutWindow } from "../copy/put-window.ts";
-import { CliError, exitCodes } from "../exit-codes.ts";
+import { exitCodes } from "../exit-codes.ts";
+import { AdvisedError } from "./advised-error.ts";
 import { CompactedError, problemOf } from "./etcd-client.ts";
 import type { EtcdRange } from "./etcd-range.ts";
 import type { Change } from "./mirror.ts";
@@ -20,9 +21,6 @@ const pollEveryMs = 5_000;
 const patienceMs = 60_000;
 
 type WatchRequest = MessageInitShape<typeof WatchRequestSchema>;
-
-/** etcd has lost changes that rstore has. */
-export class WentBackError extends CliError {}
 
 /** Watches etcd and writes its changes to rstore. Changes of one key keep their order. */
 export class Follower {
@@ -199,7 +197,7 @@ export class Follower {
     const revision = await this.#range.revision();
     if (revision >= this.#received) return;
     const message = `etcd went back from revision ${this.#received} to ${revision}: it was restored, or has lost data. rstore has the keys of revision ${this.#received}, which another import would replace`;
-    throw new WentBackError(exitCodes.error, message);
+    throw new AdvisedError(exitCodes.error, message);
   }
 }
 

@@ -226,12 +226,42 @@ test("a failed import does not wait for etcd's answer about a lease", { timeout:
   expect(await run("--follow")).toMatchObject({ code: 1, stderr: expect.stringContaining("refused") });
 });
 
-test("a failed import advises a repetition only if no program writes to rstore", async () => {
-  from.put("a", "1");
-  from.onWatch = () => {
+describe("a failed import", () => {
+  const refuse = (): never => {
     throw new ConnectError("refused", Code.InvalidArgument);
   };
-  expect((await run("--follow")).stderr).toContain("if no program writes to rstore yet, run it again");
+  /** Refuses the nth read of etcd at a revision. */
+  function refuseRead(read: number): void {
+    let reads = 0;
+    from.onRange = ({ revision }) => {
+      if (revision > 0n && ++reads === read) refuse();
+    };
+  }
+  beforeEach(() => from.put("a", "1"));
+
+  test.each([
+    ["copies", [], () => refuseRead(2)],
+    ["follows", ["--follow"], () => Object.assign(from, { onWatch: refuse })],
+    ["compares", [], () => refuseRead(3)],
+  ])("says that written keys stay, and when to repeat it (while it %s)", async (_, flags, prepare) => {
+    prepare();
+    const stderr = expect.stringMatching(/keys that it has written stay.*if no program writes to rstore yet/);
+    expect(await run(...flags)).toMatchObject({ code: 1, stderr });
+  });
+
+  test("gives no such advice before it begins to write", async () => {
+    refuseRead(1);
+    expect(await run()).toMatchObject({ code: 1, stderr: expect.not.stringContaining("--overwrite") });
+  });
+
+  test("gives no second advice after a difference", async () => {
+    from.onWatch = async () => {
+      await clientOf([to]).put("a", "mine");
+      from.put("b", "1");
+    };
+    const { stderr } = await run("--until-revision", "3");
+    expect(stderr.match(/--overwrite/g)).toHaveLength(1);
+  });
 });
 
 describe("when a follower misses changes and copies all keys again", () => {

@@ -1,13 +1,14 @@
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
-import { numberText, ProgressBar } from "../copy/progress-bar.ts";
+import { clearProgressBar, numberText, ProgressBar } from "../copy/progress-bar.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { LeaseCalls } from "../lease/lease-calls.ts";
 import { plural } from "../plural.ts";
+import { AdvisedError } from "./advised-error.ts";
 import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
-import { Follower, WentBackError } from "./follow.ts";
+import { Follower } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
 import { KeyList, keysText } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
@@ -30,7 +31,7 @@ const patienceMs = 60_000;
 /** A pass is repeated if etcd compacts its revision meanwhile. */
 const passesMax = 10;
 const stoppedAdvice =
-  "the import has stopped: if no program writes to rstore yet, run it again with --overwrite. It writes only what differs";
+  "the import has stopped, and the keys that it has written stay in rstore. Fix the error below. Then, if no program writes to rstore yet, run the import again with --overwrite. It writes only what differs";
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -53,6 +54,10 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
               patienceMs,
               destination: options.destination,
               deleteExtra: options.deleteExtra,
+              onSilence: () => {
+                clearProgressBar();
+                context.progress("waiting for rstore to send its keys: is it down, or without a leader?");
+              },
             });
             await new EtcdImport({ context, options, range, leases, mirror }).run();
           },
@@ -136,20 +141,31 @@ class EtcdImport {
       this.#failure = error;
     });
     try {
-      const revision = await this.#transfer();
-      await leases.renewAll();
-      if (leases.takeLost()) {
-        const message =
-          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again with --overwrite";
-        throw new CliError(exitCodes.error, message);
-      }
-      await leases.revokeEnded();
-      await this.#tellEnd(revision);
+      await this.#tellEnd(await this.#write());
     } finally {
       ending.abort();
       // A renewal would wait another minute for an etcd that does not answer.
       range.client.close();
       await tending;
+    }
+  }
+
+  /** All steps that may leave keys in rstore. Resolves to the revision of etcd that rstore has. */
+  async #write(): Promise<bigint> {
+    const { context, leases } = this.#parts;
+    try {
+      const revision = await this.#transfer();
+      await leases.renewAll();
+      if (leases.takeLost()) {
+        const message =
+          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again with --overwrite";
+        throw new AdvisedError(exitCodes.error, message);
+      }
+      await leases.revokeEnded();
+      return revision;
+    } catch (error) {
+      if (!(error instanceof AdvisedError)) context.progress(stoppedAdvice);
+      throw error;
     }
   }
 
@@ -171,12 +187,16 @@ class EtcdImport {
         if (!(error instanceof CompactedError)) throw error;
         const message = `etcd has compacted revision ${revision}`;
         if (revision === options.untilRevision) {
-          throw new CliError(exitCodes.error, `${message}: give a newer --until-revision`, { cause: error });
+          throw new AdvisedError(exitCodes.error, `${message}: give a newer --until-revision`, {
+            cause: error,
+          });
         }
         if (count === passesMax) {
           const advice =
             "stop the programs that write to etcd or let it keep a longer history, and run the import again with the flags that it asks for";
-          throw new CliError(exitCodes.error, `${message} before it was read: ${advice}`, { cause: error });
+          throw new AdvisedError(exitCodes.error, `${message} before it was read: ${advice}`, {
+            cause: error,
+          });
         }
         revision = await this.#newest();
         context.progress(`${message}: continuing with revision ${revision}`);
@@ -239,20 +259,15 @@ class EtcdImport {
   async #copy(revision: bigint): Promise<bigint> {
     const { context, mirror } = this.#parts;
     const bar = new ProgressBar(context.io, "copying");
-    try {
-      const { keys, written, deleted } = await mirror.copy(revision, (done, total) => bar.show(done, total));
-      this.#total.written += written;
-      this.#total.deleted += deleted;
-      bar.clear();
-      context.progress(
-        `copied revision ${revision} of etcd: ${numberText(keys)} ${plural(keys, "key")}, ${numberText(written)} of them written, ${numberText(deleted)} ${plural(deleted, "other")} deleted`,
-      );
-      return revision;
-    } catch (error) {
-      bar.clear();
-      if (!(error instanceof CompactedError)) context.progress(stoppedAdvice);
-      throw error;
-    }
+    const { keys, written, deleted } = await mirror
+      .copy(revision, (done, total) => bar.show(done, total))
+      .finally(() => bar.clear());
+    this.#total.written += written;
+    this.#total.deleted += deleted;
+    context.progress(
+      `copied revision ${revision} of etcd: ${numberText(keys)} ${plural(keys, "key")}, ${numberText(written)} of them written, ${numberText(deleted)} ${plural(deleted, "other")} deleted`,
+    );
+    return revision;
   }
 
   /** Resolves to the revision that rstore has, or to undefined if all keys must be copied again. */
@@ -275,10 +290,7 @@ class EtcdImport {
       if (!isLost) return this.#until;
       context.progress("a lease expired in rstore but not in etcd: comparing all keys again");
     } catch (error) {
-      if (!(error instanceof CompactedError)) {
-        if (!(error instanceof WentBackError)) context.progress(stoppedAdvice);
-        throw error;
-      }
+      if (!(error instanceof CompactedError)) throw error;
       context.progress(`etcd has compacted revision ${follower.received + 1n}: comparing all keys again`);
     } finally {
       this.#total.followed += follower.changes;
@@ -321,7 +333,7 @@ class EtcdImport {
     this.#total.keys = keys;
     if (different.count > 0) {
       const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again with --overwrite`;
-      throw new CliError(exitCodes.error, message);
+      throw new AdvisedError(exitCodes.error, message);
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
     await mirror.reorder(queues);
@@ -337,7 +349,7 @@ class EtcdImport {
     const changed = await this.#parts.mirror.changedAfter(revision);
     if (changed.count === 0) return;
     const message = `a program still writes to etcd: rstore lacks the changes of ${keysText(changed)} after revision ${revision}. Stop the program, and run the import again with --overwrite before any program writes to rstore`;
-    throw new CliError(exitCodes.error, message);
+    throw new AdvisedError(exitCodes.error, message);
   }
 
   async #tellEnd(revision: bigint): Promise<void> {

@@ -30,6 +30,7 @@ test.each([
     leases,
     deleteExtra: false,
     patienceMs: 1_000,
+    onSilence: () => {},
   });
   expect(await mirror.copy(2n, () => {})).toMatchObject({ keys: 2, written: written.length });
   expect({ puts, ttlMs: leases.ttlLeastMs }).toEqual({ puts: written, ttlMs: 60_000 });

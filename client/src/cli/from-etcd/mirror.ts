@@ -81,6 +81,8 @@ export interface MirrorOptions {
   readonly deleteExtra: boolean;
   /** Deadline of each write, with its retries. */
   readonly patienceMs: number;
+  /** Called repeatedly while a read of all keys waits for rstore. */
+  readonly onSilence: () => void;
 }
 
 /** Makes the keys of rstore equal to those of etcd, and compares them. */
@@ -240,7 +242,8 @@ export class Mirror {
     options: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
   ): AsyncGenerator<KeySides, void, undefined> {
     const { keysOnly = false } = options;
-    return mergeSides(this.#options.range.keys(revision, options), scanNewest(this.#rstore, keysOnly));
+    const { range, onSilence } = this.#options;
+    return mergeSides(range.keys(revision, options), scanNewest(this.#rstore, keysOnly, onSilence));
   }
 
   /** Whether a copy leaves the key in rstore as it is. */

@@ -1,0 +1,25 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { Keyspace } from "../../keyspace.ts";
+import { scanNewest } from "./scan-newest.ts";
+
+test("a scan reports that it waits for rstore, but not that it waits for its reader", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const answer = Promise.withResolvers<void>();
+  async function* scan() {
+    yield { key: Buffer.from("a") };
+    await answer.promise;
+  }
+  const onSilence = vi.fn();
+  const keys = scanNewest({ scan } as unknown as Keyspace, false, onSilence);
+  await keys.next();
+  await vi.advanceTimersByTimeAsync(65_000);
+  const end = keys.next();
+  await vi.advanceTimersByTimeAsync(9_000);
+  expect(onSilence).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(12_000);
+  expect(onSilence).toHaveBeenCalledTimes(2);
+  answer.resolve();
+  await end;
+  expect(vi.getTimerCount()).toBe(0);
+});
