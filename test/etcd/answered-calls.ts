@@ -27,7 +27,7 @@ const answers = new Map<DescMethod, string>([
   [Maintenance.method.hashKV, "equal on members at the same revisions; not etcd's number"],
   [
     Maintenance.method.snapshot,
-    "a database of etcd 3.6 with the current keys and leases, which `etcdutl snapshot restore` accepts",
+    "a database of etcd 3.6 with the current keys and leases, which `etcdutl snapshot restore` accepts. A member sends at most two at once",
   ],
   [Maintenance.method.moveLeader, "`Unimplemented`: use `rstore move-leader`"],
   [Maintenance.method.downgrade, "`no inflight downgrade job`, or `invalid downgrade target version`"],
