@@ -55,6 +55,16 @@ const failures = steps.filter(({ failed }) => failed).map(({ command }) => `step
 for (const file of expected) if (!existsSync(file)) failures.push(`missing: ${file}`);
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 
+/** A run that fails while it writes its results leaves a part of the file, or a file without `failures`. */
+function readResults(file: string): Results | undefined {
+  try {
+    const results = JSON.parse(readFileSync(file, "utf8")) as Results;
+    return "failures" in results ? results : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** The last lines of a long log are what people see first, and sometimes all that they see. */
 function describeFailures(file: string, results: Results): string[] {
   return results.failures.map(
@@ -64,7 +74,11 @@ function describeFailures(file: string, results: Results): string[] {
 
 const totals = { passed: 0, failed: 0, skipped: values.skipped.length };
 for (const file of globSync("*/test-results*.json")) {
-  const results = JSON.parse(readFileSync(file, "utf8")) as Results;
+  const results = readResults(file);
+  if (results === undefined) {
+    failures.push(`incomplete: ${file}`);
+    continue;
+  }
   failures.push(...describeFailures(file, results));
   totals.passed += results.numPassedTests;
   totals.failed += results.numFailedTests;

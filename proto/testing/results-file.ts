@@ -66,11 +66,11 @@ function describeErrors(errors: readonly SerializedError[]): string {
 function describeError(error: SerializedError): string {
   // Any value can be thrown, or be a cause.
   if (typeof error.message !== "string") return bounded(inspect(error));
-  const { name = "Error", message, diff, stack = "" } = error;
+  const { name = "Error", message, diff, stack } = error;
   // vitest's default reporter has put this prefix into the names of causes.
   const title = `${name}: ${message}`.replace(/^(Caused by: )+/, "");
   const texts = typeof diff === "string" ? [title, diff] : [title];
-  const frames = stack
+  const frames = String(stack)
     .replace(message, "")
     .split("\n")
     .filter((line) => /^\s+at .*:\d+/.test(line) && !/node_modules|node:/.test(line));

@@ -15,6 +15,7 @@ const failingTests = `
   });
   test("cause", () => Promise.reject(new Error("fetch failed", { cause: new Error("connection refused") })));
   test("no error", () => Promise.reject({ reason: "no space" }));
+  test("no stack", () => Promise.reject(Object.assign(new Error("no frames"), { stack: null })));
   test("unhandled", () => new Promise((resolve) => {
     void Promise.reject(new Error("nobody waited"));
     setImmediate(resolve);
@@ -31,6 +32,8 @@ beforeAll(() => {
   const root = join(folder, "proto");
   mkdirSync(root);
   writeFileSync(join(root, "a.test.ts"), failingTests);
+  writeFileSync(join(root, "test-results-cut.json"), '{"numPassedTests":');
+  writeFileSync(join(root, "test-results-plain.json"), '{"numPassedTests":1}');
   writeFileSync(join(folder, "steps"), "");
   const config = join(repositoryRoot, "proto/vitest.config.ts");
   spawnSync(join(repositoryRoot, "node_modules/.bin/vitest"), ["run", "--globals", "-r", root, "-c", config]);
@@ -45,6 +48,9 @@ it.each([
   ["the difference in the middle of a long list", '+   "another key"'],
   ["the cause of an error", "caused by Error: connection refused"],
   ["a thrown value that is no error", "reason: 'no space'"],
+  ["an error without a stack", "Error: no frames"],
+  ["results that are cut off", "incomplete: proto/test-results-cut.json"],
+  ["results without their failures", "incomplete: proto/test-results-plain.json"],
   ["an unhandled error", "a.test.ts, unhandled\n    Error: nobody waited"],
   ["the error of a group's hook", "a.test.ts > group\n    Error: the store did not start"],
 ])("the summary of CI shows %s", (_, text) => {
