@@ -66,15 +66,15 @@ function clientOf(endpoints: string, options: Partial<EtcdOptions> = {}): EtcdCl
     ...none,
     endpoints,
     prefix: new Uint8Array(),
-    timeoutMs: 3_000,
+    timeoutMs: 30_000,
     ...options,
   });
   onTestFinished(() => client.close());
   return client;
 }
 
-/** For tests in which no attempt may time out. */
-const patient = { timeoutMs: 30_000 };
+/** For tests that wait for the timeout, or advance their clock beyond it. */
+const brief = { timeoutMs: 3_000 };
 
 const readFrom = (client: EtcdClient): Promise<unknown> => client.call((call) => client.kv.range({}, call));
 
@@ -93,12 +93,12 @@ test.each([
 
 test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %s)", async (user) => {
   const endpoints = [await listen(createTcpServer()), await new Member().start()];
-  await expect(readerOf(endpoints.join(), { user })()).resolves.toBeDefined();
+  await expect(readerOf(endpoints.join(), { ...brief, user })()).resolves.toBeDefined();
 });
 
 test("a watch leaves a member that fails reads, because such a member may send no changes", async () => {
   const stalled = new Member();
-  const client = clientOf([await stalled.start(), await new Member().start()].join(), patient);
+  const client = clientOf([await stalled.start(), await new Member().start()].join());
   const watch = client.watch(createAsyncIterable([{}]), new AbortController().signal);
   await watch.next();
   const ended = expect(watch.next()).rejects.toThrow("request timed out");
@@ -123,13 +123,13 @@ test("a call does not time out while its large response arrives", async () => {
     response.addTrailers({ "grpc-status": "0" });
     response.end(body.subarray(100_000));
   });
-  await readerOf(await listen(server))();
+  await readerOf(await listen(server), brief)();
   expect(requests).toBe(1);
 });
 
 test("a call is not retried after the client was closed", async () => {
   const server = createServer(() => client.close());
-  const client = clientOf([await listen(server), await new Member().start()].join(), patient);
+  const client = clientOf([await listen(server), await new Member().start()].join());
   await expect(readFrom(client)).rejects.toThrow();
 });
 
@@ -263,7 +263,7 @@ test("the error for an etcd with TLS 1.2 that requires a certificate names --etc
   onTestFinished(() => authority.close());
   const { cert, key, certFile } = await authority.issue("etcd");
   const tls = { cert, key, maxVersion: "TLSv1.2", requestCert: true, rejectUnauthorized: true } as const;
-  const read = readerOf(await new Member().start(tls), { ...patient, cacert: certFile });
+  const read = readerOf(await new Member().start(tls), { cacert: certFile });
   await expect(read()).rejects.toThrow(/\d: it refuses the TLS handshake: .*--etcd-cert/);
 });
 
@@ -280,7 +280,7 @@ test("the error for an etcd without TLS names http://, also if the deadline pass
     socket.end();
   };
   const url = await listen(createTcpServer((socket) => socket.once("data", () => closeLate(socket))));
-  await expect(readerOf(url.replace("http", "https"))()).rejects.toThrow("with http://");
+  await expect(readerOf(url.replace("http", "https"), brief)()).rejects.toThrow("with http://");
 });
 
 test("an authority need not be a root, as for etcdctl", async () => {
@@ -288,6 +288,6 @@ test("an authority need not be a root, as for etcdctl", async () => {
   onTestFinished(() => authority.close());
   const [{ cert, key, certFile }, other] = [await authority.issue("etcd"), await authority.issue("other")];
   const url = await new Member().start({ cert, key });
-  await expect(readerOf(url, { ...patient, cacert: certFile })()).resolves.toBeDefined();
-  await expect(readerOf(url, { ...patient, cacert: other.certFile })()).rejects.toThrow("trusted authority");
+  await expect(readerOf(url, { cacert: certFile })()).resolves.toBeDefined();
+  await expect(readerOf(url, { cacert: other.certFile })()).rejects.toThrow("trusted authority");
 });

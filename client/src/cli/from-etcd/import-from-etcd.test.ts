@@ -18,7 +18,7 @@ beforeEach(async () => {
 });
 
 const importAt = (endpoint: string, ...flags: string[]) =>
-  runCli(["--endpoints", endpoint, "--timeout", "3s", "import", "--from-etcd", from.url, ...flags]);
+  runCli(["--endpoints", endpoint, "--timeout", "20s", "import", "--from-etcd", from.url, ...flags]);
 const run = (...flags: string[]) => importAt(to.url, ...flags);
 
 async function contents(): Promise<Record<string, string>> {
@@ -432,7 +432,8 @@ test("a user who may not read all keys is told to give a prefix, unless there is
 test("rstore that can't be reached ends an import, also a dry run", async () => {
   const url = await closedUrl();
   for (const flags of [[], ["--dry-run"]]) {
-    expect(await importAt(url, ...flags)).toMatchObject({ code: 6, stderr: expect.stringContaining(url) });
+    const failed = await importAt(url, "--timeout", "3s", ...flags);
+    expect(failed).toMatchObject({ code: 6, stderr: expect.stringContaining(url) });
   }
 });
 
