@@ -104,6 +104,9 @@ describe("a cluster whose members require TLS", () => {
     const left = JSON.parse((await call(...identity, "member", "remove", second.name)).stdout);
     expect(left.members).toHaveLength(1);
     await call(...identity, "reset", "--peer-url", second.peerUrl);
+    // Users of etcd write https, to which members don't connect.
+    const add = ["member", "add", "--learner", "--peer-url", second.peerUrl.replace("http:", "https:")];
+    expect((await call(...identity, ...add)).stdout).toContain(`"${second.peerUrl}"`);
     const added = JSON.parse((await call(...identity, "member", "add", "--peer-url", second.peerUrl)).stdout);
     expect(added.members).toHaveLength(2);
   });

@@ -11,6 +11,7 @@ import {
 } from "../membership-change.ts";
 import { type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
 import { admissionOf, findMember, type Newcomer } from "../membership-target.ts";
+import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
@@ -166,9 +167,15 @@ async function newcomerAt(
   return {
     id: identity.memberId,
     name: flags.name?.trim() ?? identity.name,
-    peerUrl,
+    peerUrl: asHttp(peerUrl),
     clientUrl: flags.clientUrl?.trim() ?? identity.clientUrl,
   };
+}
+
+/** Members connect only to http URLs, also with TLS. */
+function asHttp(peerUrl: string): string {
+  const url = new URL(normalUrl(peerUrl));
+  return url.protocol === "https:" ? `http://${url.hostname}:${url.port || 443}` : peerUrl;
 }
 
 function memberFrom(list: MemberList, text: string): Member {
