@@ -60,7 +60,11 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
   expect(await rstoreJson(undefined, inPlace)).toMatchObject({ keys: 1 });
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
   renameSync(folder, `${folder}.recovering`);
-  expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: false });
+  expect(await rstore(undefined, ["recover", link])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`the data is in ${folder}.recovering`),
+  });
+  expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: true });
   expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
 });
 

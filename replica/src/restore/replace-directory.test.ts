@@ -1,4 +1,14 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { Readable } from "node:stream";
@@ -7,6 +17,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
 import { systemFiles } from "../storage/system/system-files.ts";
+import { systemMachine } from "../storage/system/system-machine.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { tools } from "./tools.ts";
 
@@ -64,6 +75,43 @@ test("a replacement that was interrupted between its steps is finished (B9)", as
   expect(await finishReplacement({ old, recovered, memberId })).toBe(true);
   expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
   expect(readdirSync(old)).toContain("host.key");
+});
+
+test("the id of another plan does not delete the data of an interrupted replacement", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const { clusterId } = await recover(old, recovered);
+  renameSync(old, join(recovered, `removed-${memberId}`));
+  // As systemd does for StateDirectory.
+  mkdirSync(old);
+  await finishReplacement({ old, recovered, memberId: "0123456789abcdef" });
+  expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
+});
+
+test("a directory that was created during an interrupted replacement is named, and stays", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const { clusterId } = await recover(old, recovered);
+  renameSync(old, join(recovered, `removed-${memberId}`));
+  mkdirSync(join(old, "store"), { recursive: true });
+  await expect(finishReplacement({ old, recovered, memberId })).rejects.toThrow(`move ${old} away`);
+  renameSync(old, `${old}.blank`);
+  await finishReplacement({ old, recovered, memberId });
+  expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
+});
+
+test("neither directory is changed while another process uses the old one", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const { clusterId } = await recover(old, recovered);
+  onTestFinished(systemMachine.lockDirectory(join(old, "lock"), old));
+  await expect(finishReplacement({ old, recovered, memberId })).rejects.toThrow("in use");
+  await expect(replaceDirectory({ old, recovered, memberId })).rejects.toThrow("in use");
+  expect(await inspect(recovered)).toMatchObject({ clusterId, keys: 1 });
+});
+
+test("the new directory has the permissions of the old one", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  chmodSync(old, 0o750);
+  await recover(old, recovered, memberId);
+  expect(statSync(old).mode & 0o777).toBe(0o750);
 });
 
 test("files of the user keep their paths, and those of the old member are set aside", async () => {

@@ -1,8 +1,9 @@
+import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
 import { FatalError } from "../errors.ts";
 import { foreignNames } from "../storage/foreign-files.ts";
-import { durableRename, layoutOf } from "../storage/layout.ts";
+import { durableRename, layoutOf, REMOVED_PREFIX } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { hasData } from "./survivor.ts";
@@ -11,6 +12,9 @@ const { files } = systemMachine;
 
 /** The errors of renaming a mount point. */
 const mountPointCodes = new Set(["EBUSY", "EXDEV"]);
+
+/** The errors of renaming onto a folder that has files. */
+const notEmptyCodes = new Set(["ENOTEMPTY", "EEXIST"]);
 
 /** The directory of a new cluster, until it takes the place of the old one. */
 interface Replacement {
@@ -22,16 +26,21 @@ interface Replacement {
 
 /** Moves the old directory into the new one, where the data of a reset member would be, and then the new one to its place. */
 export async function replaceDirectory(replacement: Replacement): Promise<void> {
-  const { old, recovered } = replacement;
-  try {
-    await durableRename(files, old, asideIn(recovered, replacement));
-  } catch (cause) {
-    if (!mountPointCodes.has((cause as NodeJS.ErrnoException).code ?? "")) throw cause;
-    await files.remove(recovered);
-    const message = `${old} is a mount point, so --in-place can't move it, and it is unchanged: give --data-dir ${join(old, "new")} instead, and start the replica on that folder`;
-    throw new FatalError("wrongDirectory", message, { cause });
-  }
-  await putInPlace(replacement);
+  const { old, recovered, memberId } = replacement;
+  const aside = REMOVED_PREFIX + memberId;
+  await whileLocked(old, async () => {
+    // Others may read their files in the directory through its group. Some file systems have no modes.
+    await chmod(recovered, (await stat(old)).mode).catch(() => {});
+    try {
+      await durableRename(files, old, join(recovered, aside));
+    } catch (cause) {
+      if (!mountPointCodes.has((cause as NodeJS.ErrnoException).code ?? "")) throw cause;
+      await files.remove(recovered);
+      const message = `${old} is a mount point, so --in-place can't move it, and it is unchanged: give --data-dir ${join(old, "new")} instead, and start the replica on that folder`;
+      throw new FatalError("wrongDirectory", message, { cause });
+    }
+  });
+  await putInPlace(replacement, aside);
 }
 
 /**
@@ -40,17 +49,35 @@ export async function replaceDirectory(replacement: Replacement): Promise<void> 
  */
 export async function finishReplacement(replacement: Replacement): Promise<boolean> {
   const { old, recovered } = replacement;
-  if (await isThere(asideIn(recovered, replacement))) await putInPlace(replacement);
-  else if (await isThere(old)) await files.remove(recovered);
+  if (await isThere(recovered)) {
+    const aside = await whileLocked(old, () => asideOrRemove(replacement));
+    if (aside !== undefined) await putInPlace(replacement, aside);
+  }
   const found = await readSuperblock(files, layoutOf(old).superblock);
   if (found.kind === "found") return formatId(found.superblock.memberId) !== replacement.memberId;
   return found.kind === "missing" && !(await hasData(old));
 }
 
+/** The name of the old directory in the new one, whichever member it belongs to. A new directory without it is only a copy. */
+async function asideOrRemove({ old, recovered }: Replacement): Promise<string | undefined> {
+  const aside = (await files.list(recovered)).find((name) => name.startsWith(REMOVED_PREFIX));
+  if (aside === undefined && (await isThere(old))) await files.remove(recovered);
+  return aside;
+}
+
+/** Keeps a replica and a second recovery away. A lock file would keep the new directory from replacing an empty one. */
+async function whileLocked<T>(old: string, work: () => Promise<T>): Promise<T> {
+  const unlock = (await hasData(old)) ? systemMachine.lockDirectory(layoutOf(old).lock, old) : undefined;
+  try {
+    return await work();
+  } finally {
+    unlock?.();
+  }
+}
+
 /** Files of the user, such as certificates or backups, keep their paths. A replica may delete what stays with the old data. */
-async function putInPlace(replacement: Replacement): Promise<void> {
-  const { old, recovered } = replacement;
-  const aside = asideIn(recovered, replacement);
+async function putInPlace({ old, recovered }: Replacement, asideName: string): Promise<void> {
+  const aside = join(recovered, asideName);
   const stuck: string[] = [];
   for (const name of await foreignNames(files, layoutOf(aside))) {
     await durableRename(files, join(aside, name), join(recovered, name)).catch(
@@ -59,14 +86,14 @@ async function putInPlace(replacement: Replacement): Promise<void> {
       },
     );
   }
-  await durableRename(files, recovered, old);
+  await durableRename(files, recovered, old).catch((cause: NodeJS.ErrnoException) => {
+    if (!notEmptyCodes.has(cause.code ?? "")) throw cause;
+    const message = `the recovered data is in ${recovered}, and ${old} was created again meanwhile, probably by a replica: stop that, move ${old} away, and run the command again`;
+    throw new FatalError("wrongDirectory", message, { cause });
+  });
   if (stuck.length === 0) return;
-  const message = `${old} is recovered, but ${stuck.join(", ")} could not be moved back from ${asideIn(old, replacement)}, which a replica may delete: move or mount that elsewhere, and then start the replica`;
+  const message = `${old} is recovered, but ${stuck.join(", ")} could not be moved back from ${join(old, asideName)}, which a replica may delete: move or mount that elsewhere, and then start the replica`;
   throw new FatalError("wrongDirectory", message);
-}
-
-function asideIn(directory: string, { memberId }: Replacement): string {
-  return join(directory, `removed-${memberId}`);
 }
 
 async function isThere(path: string): Promise<boolean> {

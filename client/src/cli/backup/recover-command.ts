@@ -1,4 +1,4 @@
-import { readlink, realpath } from "node:fs/promises";
+import { readdir, readlink, realpath } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
 import type {
@@ -17,6 +17,8 @@ import { ReplicaTool } from "./replica-tool.ts";
 
 /** As in Linux. */
 const LINKS_MAX = 40;
+
+const OTHERS_ADVICE = "add the others with empty disks, and never start a replica of the old cluster again";
 
 export interface RecoverFlags extends ReplicaFlags {
   readonly confirm?: string;
@@ -40,10 +42,22 @@ export async function recoverCluster(
   const { io } = context;
   const folders =
     flags.inPlace === true ? await Promise.all(given.map((one) => behindLinks(resolve(io.cwd, one)))) : given;
+  const interrupted = await interruptedAmong(folders.map((one) => resolve(io.cwd, one)));
   if (await isReplaced(context, folders, flags)) {
+    if (interrupted !== undefined) {
+      const lines = [
+        `finished the interrupted recovery: start the first replica on ${interrupted}`,
+        OTHERS_ADVICE,
+      ];
+      return context.print({ recovered: true }, () => lines.join("\n"));
+    }
     const message = `${folders[0]} does not belong to the plan's member, and is unchanged: it was recovered or emptied before, or the plan is for another disk`;
     if (flags.ifNeeded !== true) throw new CliError(exitCodes.notApplied, message);
     return context.print({ recovered: false }, () => message);
+  }
+  if (interrupted !== undefined) {
+    const message = `the recovery of ${interrupted} was interrupted, and the data is in ${besides(interrupted)}: run that command again, with --in-place and its --confirm`;
+    throw new CliError(exitCodes.error, message);
   }
   const survivors: SurvivorReport[] = [];
   for (const folder of folders) {
@@ -83,7 +97,7 @@ export async function recoverCluster(
     [
       `recovered ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")}; ${kept}`,
       `the new cluster ${result.clusterId} begins at revision ${result.revision}: start its first replica on ${made}`,
-      "add the others with empty disks, and never start a replica of the old cluster again",
+      OTHERS_ADVICE,
     ].join("\n"),
   );
 }
@@ -101,6 +115,15 @@ async function behindLinks(path: string, linksMax = LINKS_MAX): Promise<string> 
 /** Where the new directory is until it takes the place of the old one. */
 function besides(folder: string): string {
   return `${folder}.recovering`;
+}
+
+/** The first folder that an interrupted recovery has moved into the new directory. */
+async function interruptedAmong(paths: readonly string[]): Promise<string | undefined> {
+  for (const folder of await Promise.all(paths.map((path) => behindLinks(path)))) {
+    const names = await readdir(besides(folder)).catch(() => []);
+    if (names.some((name) => name.startsWith("removed-"))) return folder;
+  }
+  return undefined;
 }
 
 /** Whether the confirmed plan was carried out in place before. Finishes one that was interrupted at its end. */
