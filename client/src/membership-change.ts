@@ -70,6 +70,7 @@ export async function changeConfiguration(
         throw mayTakeEffect ? undoneError() : overtakenError(list);
       }
     }
+    let refusal: RstoreError | undefined;
     try {
       const peerUrl = await leaderPeerUrl(client);
       const timeoutMs = Math.max(1_000, deadlineMs - performance.now());
@@ -83,15 +84,17 @@ export async function changeConfiguration(
       if (!mayPass(error)) throw mayTakeEffect ? unfinishedError(error) : error;
       mayTakeEffect ||= error.outcome === "unknown";
       if (performance.now() >= deadlineMs) throw mayTakeEffect ? unfinishedError(error) : error;
-      if (error.outcome === "not-applied" && !reported.has(error.reason)) {
-        reported.add(error.reason);
-        options.onProgress?.(`${error.message}; trying again`);
-      }
+      if (error.outcome === "not-applied") refusal = error;
     }
     await pause(pollIntervalMs, options.signal);
     list = await client.listMembers().catch((error: unknown) => {
       throw mayTakeEffect ? unfinishedError(error) : error;
     });
+    // After another client's change, the refusal is about a target that is out of date.
+    if (refusal && list.configurationIndex === first.configurationIndex && !reported.has(refusal.reason)) {
+      reported.add(refusal.reason);
+      options.onProgress?.(`${refusal.message}; trying again`);
+    }
   }
 }
 

@@ -236,7 +236,7 @@ test("a change that conflicts with another one fails and is not applied to the n
     return change(request, context);
   };
   const overtaken = await rstore("member", "remove", "c");
-  expect(overtaken).toMatchObject({ code: 4 });
+  expect(overtaken).toMatchObject({ code: 4, stderr: expect.not.stringContaining("trying again") });
   expect(changes).toEqual([]);
 });
 
