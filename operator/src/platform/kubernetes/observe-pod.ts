@@ -63,6 +63,12 @@ function waitingReason(pod: V1Pod): WaitingReason | undefined {
   return isCrash ? "CrashLoop" : "Starting";
 }
 
+/** Whether the pod has its volumes and its network. Kubernetes before 1.29 shows that only by a running container. */
+export function isSetUp(pod: V1Pod): boolean {
+  const sandbox = pod.status?.conditions?.find(({ type }) => type === "PodReadyToStartContainers");
+  return sandbox?.status === "True" || replicaStatus(pod)?.state?.running !== undefined;
+}
+
 function isFalse({ status }: V1Pod, condition: string): boolean {
   return status?.conditions?.find(({ type }) => type === condition)?.status === "False";
 }

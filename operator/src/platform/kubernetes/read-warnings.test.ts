@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { FakeKubeClient } from "../../../testing/fake-kube-client.ts";
 import { KubeError } from "../../kube/kube-error.ts";
-import type { EventsV1Event, KubernetesObject } from "../../kube/objects.ts";
+import type { EventsV1Event, KubernetesObject, V1Pod } from "../../kube/objects.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
-import { readWarnings } from "./read-warnings.ts";
+import { readStartWarning, readWarnings } from "./read-warnings.ts";
 import { storeFrom } from "./store.ts";
 
 const resource = { metadata: { name: "demo", namespace: "shop", uid: "u-1" }, spec: {} } as never;
@@ -95,6 +95,18 @@ it("reports why a pod does not start, unless its status has the reason", async (
     eventOf("pod-1", "FailedMount", "of an hour ago", 60),
   );
   expect((await read([starting])).get(1)).toBe("no room in the pool");
+});
+
+it.each([
+  ["its sandbox is ready", { conditions: [{ type: "PodReadyToStartContainers", status: "True" }] }],
+  ["its container runs", { containerStatuses: [{ name: "replica", state: { running: {} } }] }],
+])("does not report an earlier failure to mount a volume once %s", async (_when, status) => {
+  const { client } = await worldOf(eventOf("pod-1", "FailedMount", "path does not exist", 1));
+  const pod = { ...objects.pods.get(1), status } as V1Pod;
+  const parts = { client, store: storeFrom(resource), readEvents: new Map(), nowMs, isResting: false };
+  const pods = new Map([[1, pod]]);
+  expect(await readWarnings({ ...parts, objects: { ...objects, pods } }, [starting])).toEqual(new Map());
+  expect(await readStartWarning(parts, pod)).toBeUndefined();
 });
 
 it("reads no Events for slots that answer, may still start or are not kept", async () => {

@@ -1,9 +1,10 @@
 import { shortened } from "@rstore/proto/words/shortened";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import { KubeError } from "../../kube/kube-error.ts";
-import type { EventsV1Event, KubernetesObject } from "../../kube/objects.ts";
+import type { EventsV1Event, KubernetesObject, V1Pod } from "../../kube/objects.ts";
 import type { Slot } from "../../plan/observation.ts";
 import { names } from "./names.ts";
+import { isSetUp } from "./observe-pod.ts";
 import { restReadMs } from "./read-places.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
 import type { Store } from "./store.ts";
@@ -29,7 +30,7 @@ const refusalLastsMs = 25 * 60_000;
 const complaintLastsMs = 6 * 60_000;
 const wordsMaxCharacters = 400;
 
-/** Reasons why a pod does not start. Other causes are in the pod's status. */
+/** Reasons why a pod is not set up. Their Events outlast the failure. Other causes are in the pod's status. */
 const complaints: readonly string[] = [
   "FailedAttachVolume",
   "FailedBinding",
@@ -71,6 +72,7 @@ function objectsBehind({ objects, nowMs }: WarningParts, slot: Slot): readonly K
   if (replica === undefined) return kept && objects.statefulSet !== undefined ? [objects.statefulSet] : [];
   if (replica.waiting !== "Starting" || replica.deleting) return [];
   const pod = objects.pods.get(index);
+  if (pod !== undefined && isSetUp(pod)) return [];
   const claim = objects.claims.get(index);
   const isBound = claim?.status?.phase === "Bound";
   return [pod, isBound ? undefined : claim].flatMap((object) => object ?? []);
@@ -109,9 +111,10 @@ async function readEventsOf(
 /** Why a pod that is not one of the replicas does not start, such as a missing Secret; undefined: it is not known. */
 export async function readStartWarning(
   { client, store, nowMs }: Pick<WarningParts, "client" | "store" | "nowMs">,
-  { metadata }: KubernetesObject,
+  pod: V1Pod,
 ): Promise<string | undefined> {
-  const events = (await readEventsOf(client, store, metadata?.uid ?? "")) ?? [];
+  if (isSetUp(pod)) return undefined;
+  const events = (await readEventsOf(client, store, pod.metadata?.uid ?? "")) ?? [];
   return newestOf(
     events.filter(({ reason = "" }) => complaints.includes(reason)),
     nowMs - complaintLastsMs,
