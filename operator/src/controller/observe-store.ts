@@ -1,4 +1,4 @@
-import type { ReplicatedStore, ResolvedImage } from "../api/v1alpha1/types.ts";
+import type { ResolvedImage } from "../api/v1alpha1/types.ts";
 import { drawClusterId } from "../member/member-id.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { keepBackup } from "../platform/kubernetes/backup/keep-backup.ts";
@@ -9,7 +9,7 @@ import { memberIn } from "../platform/kubernetes/names.ts";
 import { observe, replicaAddress } from "../platform/kubernetes/observe.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
 import { presentImage, presentTemplate } from "../platform/kubernetes/present-template.ts";
-import { readStoreObjects, type StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
+import type { StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
 import { restartRequest } from "../platform/kubernetes/restart-request.ts";
 import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
 import type { Store } from "../platform/kubernetes/store.ts";
@@ -38,31 +38,34 @@ export type Observed = ActContext & {
  */
 const planLivesMs = 60_000;
 
-/**
- * Collects the input of the plan. On the way it keeps the certificates, the pod for backups and `spec.access`.
- * @param read Current objects from an earlier reconcile. Without them, the objects are read again.
- */
+interface Reading {
+  readonly objects: StoreObjects;
+  /** When the reconcile began, before the objects were read. */
+  readonly plannedMs: number;
+  /** The objects are from an earlier reconcile, and still current. */
+  readonly isResting: boolean;
+}
+
+/** Collects the input of the plan. On the way it keeps the certificates, the pod for backups and `spec.access`. */
 export async function observeStore(
   parts: ReconcilerParts,
   memory: StoreMemory,
   of: Store,
-  resource: ReplicatedStore,
-  read?: StoreObjects,
+  { objects, plannedMs, isResting }: Reading,
 ): Promise<Observed> {
-  const { client, images, operator, nowMs, events, log, addressOf = replicaAddress } = parts;
+  const { resource } = objects;
+  const { client, images, operator, events, log, addressOf = replicaAddress } = parts;
   const { outages, readEvents, removed, handovers, applied } = memory;
-  const plannedMs = nowMs();
   const status = new StatusWriter(client, resource, (field) => {
     memory.droppedField = field;
   });
-  const objects = read ?? (await readStoreObjects(client, of, resource));
   const image = resolvedImage(of.spec, status.current, images, presentImage(objects));
   const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
   const acting = { client, nowMs: plannedMs, assertMayAct };
   const lostFields = findLostFields(of, objects);
   const { store, findings } = await secureStore(
     { ...acting, store: lostFields === undefined ? of : { ...of, spec: { ...of.spec, paused: true } } },
-    { objects, isResting: read !== undefined, addressOf, image: image.resolved },
+    { objects, isResting, addressOf, image: image.resolved },
     memory,
   );
   const { template, hash } = buildPodTemplate(
@@ -73,7 +76,7 @@ export async function observeStore(
   );
   const { authority } = memory;
   const backup = await keepBackup(
-    { ...acting, store, operator, applied, status, template, authority, isResting: read !== undefined },
+    { ...acting, store, operator, applied, status, template, authority, isResting },
     memory.backup,
   );
   memory.backup = backup.memory;
@@ -100,7 +103,7 @@ export async function observeStore(
     outages,
     readEvents,
     readPlaces: memory.readPlaces,
-    isResting: read !== undefined,
+    isResting,
     othersBudgets: parts.watches?.othersBudgets(store.namespace) ?? [],
     removed,
     handovers,

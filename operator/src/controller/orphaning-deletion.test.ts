@@ -64,7 +64,7 @@ it("--cascade=orphan keeps pods and claims after the garbage collector has remov
   expect(state()).toEqual({ hasClaim: true, pods: 1, finalizers: [] });
 });
 
-it("--cascade=orphan keeps pods and claims if it comes between the reads of one reconcile", async () => {
+it("--cascade=orphan keeps all objects if it comes between the reads of one reconcile", async () => {
   const { client, turns, markDeleted, removeOwners, state } = await createWorld();
   const { before } = client;
   client.before = async (verb, name) => {
@@ -75,4 +75,6 @@ it("--cascade=orphan keeps pods and claims if it comes between the reads of one 
   };
   await turns();
   expect(state()).toEqual({ hasClaim: true, pods: 1, finalizers: [] });
+  const owned = [...client.objects].filter(([, { metadata }]) => metadata?.ownerReferences !== undefined);
+  expect(owned.map(([name]) => name)).toEqual([]);
 });

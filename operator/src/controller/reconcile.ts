@@ -5,6 +5,7 @@ import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { backupStatus } from "../platform/kubernetes/backup/keep-backup.ts";
 import { labelSelectorOf, selectorLabels } from "../platform/kubernetes/names.ts";
 import { hasUnowned } from "../platform/kubernetes/read-owned.ts";
+import { readStoreObjects } from "../platform/kubernetes/read-store-objects.ts";
 import { ignoredRestart } from "../platform/kubernetes/restart-request.ts";
 import { lacksPods, retryPods } from "../platform/kubernetes/retry-pods.ts";
 import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
@@ -87,7 +88,11 @@ export class Reconciler {
     memory.rest = undefined;
     if (this.#parts.watches?.isCurrent(name, allObjects(objects)) !== true) return undefined;
     const store = storeFrom(objects.resource, this.#parts.runAs);
-    const context = await observeStore(this.#parts, memory, store, objects.resource, objects);
+    const context = await observeStore(this.#parts, memory, store, {
+      objects,
+      plannedMs: this.#parts.nowMs(),
+      isResting: true,
+    });
     const planned = plan(context.input);
     const next = this.#nextStatus(planned, context);
     const isLed = context.input.configuration?.isLeaderSilent !== true;
@@ -119,12 +124,17 @@ export class Reconciler {
 
   async #turn(store: Store, resource: ReplicatedStore): Promise<number> {
     const memory = this.#memories.of(store);
-    const context = await this.#orNotObserved(resource, () =>
-      observeStore(this.#parts, memory, store, resource),
+    const plannedMs = this.#parts.nowMs();
+    const objects = await this.#orNotObserved(resource, () =>
+      readStoreObjects(this.#parts.client, store, resource),
     );
-    const { input, objects, status } = context;
     // To take the objects over would undo a deletion with `--cascade=orphan` that came after the resource was read.
-    if (!input.deleting && hasUnowned(objects) && (await this.#isDeleted(store))) return 0;
+    const mayTakeOver = resource.metadata.deletionTimestamp === undefined && hasUnowned(objects);
+    if (mayTakeOver && (await this.#isDeleted(store))) return 0;
+    const context = await this.#orNotObserved(resource, () =>
+      observeStore(this.#parts, memory, store, { objects, plannedMs, isResting: false }),
+    );
+    const { input, status } = context;
     const planned = plan(input);
     const failure = await takeSteps(this.#parts, memory, planned, context);
     await this.#writeStatus(await this.#withRefusal(planned, failure, context), context);

@@ -102,7 +102,7 @@ export async function observe(parts: InputParts): Promise<Observation> {
     now: nowMs,
     generation: resource.metadata.generation ?? 0,
     deleting: resource.metadata.deletionTimestamp !== undefined,
-    // The garbage collector removes its finalizer after the owners, and the resource was read before the objects.
+    // The garbage collector removes its finalizer after the owner references, and the resource was read before the objects.
     isOrphaning: resource.metadata.finalizers?.includes("orphan") === true || hasUnowned(objects),
     spec: {
       ...planSpec(store.spec),
