@@ -87,6 +87,15 @@ test("the id of another plan does not delete the data of an interrupted replacem
   expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });
 });
 
+test("a new directory is not deleted when the disk that it was made from is gone", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const { clusterId } = await recover(old, recovered);
+  rmSync(old, { recursive: true });
+  mkdirSync(old);
+  await finishReplacement({ old, recovered, memberId });
+  expect(await inspect(recovered)).toMatchObject({ clusterId, keys: 1 });
+});
+
 test("a directory that was created during an interrupted replacement is named, and stays", async () => {
   const { old, recovered, memberId } = await directoriesForTest();
   const { clusterId } = await recover(old, recovered);

@@ -53,19 +53,27 @@ export async function finishReplacement(replacement: Replacement): Promise<boole
     const aside = await whileLocked(old, () => asideOrRemove(replacement));
     if (aside !== undefined) await putInPlace(replacement, aside);
   }
+  return isReplaced(replacement);
+}
+
+async function isReplaced({ old, memberId }: Replacement): Promise<boolean> {
   const found = await readSuperblock(files, layoutOf(old).superblock);
-  if (found.kind === "found") return formatId(found.superblock.memberId) !== replacement.memberId;
+  if (found.kind === "found") return formatId(found.superblock.memberId) !== memberId;
   return found.kind === "missing" && !(await hasData(old));
 }
 
-/** The name of the old directory in the new one, whichever member it belongs to. A new directory without it is only a copy. */
-async function asideOrRemove({ old, recovered }: Replacement): Promise<string | undefined> {
+/**
+ * The name of the old directory in the new one, whichever member it belongs to. A new directory without it is only a
+ * copy, and is removed if it can be made again.
+ */
+async function asideOrRemove(replacement: Replacement): Promise<string | undefined> {
+  const { recovered } = replacement;
   const aside = (await files.list(recovered)).find((name) => name.startsWith(REMOVED_PREFIX));
-  if (aside === undefined && (await isThere(old))) await files.remove(recovered);
+  if (aside === undefined && !(await isReplaced(replacement))) await files.remove(recovered);
   return aside;
 }
 
-/** Keeps a replica and a second recovery away. A lock file would keep the new directory from replacing an empty one. */
+/** Keeps a replica and a second recovery away from the old data. A lock file would keep the new directory from replacing an empty one. */
 async function whileLocked<T>(old: string, work: () => Promise<T>): Promise<T> {
   const unlock = (await hasData(old)) ? systemMachine.lockDirectory(layoutOf(old).lock, old) : undefined;
   try {
@@ -92,7 +100,7 @@ async function putInPlace({ old, recovered }: Replacement, asideName: string): P
     throw new FatalError("wrongDirectory", message, { cause });
   });
   if (stuck.length === 0) return;
-  const message = `${old} is recovered, but ${stuck.join(", ")} could not be moved back from ${join(old, asideName)}, which a replica may delete: move or mount that elsewhere, and then start the replica`;
+  const message = `${old} is recovered, but ${stuck.join(", ")} could not be moved back from ${join(old, asideName)}, which a replica may delete: move it out of that folder, or unmount it if it is a mount point, and then start the replica`;
   throw new FatalError("wrongDirectory", message);
 }
 
