@@ -106,7 +106,7 @@ function overtakenError({ configurationIndex: index }: MemberList): RstoreError 
 
 function undoneError(): RstoreError {
   const message =
-    "the change is not confirmed, and another client has changed the members before or after it: check `rstore member list`";
+    "the change is not confirmed, and another client has changed the members meanwhile: check `rstore member list`";
   return new RstoreError("outcome-unknown", message, { outcome: "unknown" });
 }
 

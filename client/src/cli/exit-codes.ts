@@ -156,7 +156,7 @@ export function adviceFrom(error: unknown): string | undefined {
         ? undefined
         : `search the logs of the replicas for request ${error.facts.requestId}.`;
     case "configuration-mismatch":
-      return "nothing was changed: check `rstore member list` and try again.";
+      return "this step was not made: check `rstore member list` and try again.";
     default:
       return undefined;
   }

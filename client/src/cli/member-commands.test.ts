@@ -281,7 +281,7 @@ test("a change without a response that another client may have undone has an unk
   });
   expect(await rstore("member", "add", "--learner", "--peer-url", newcomer.url)).toMatchObject({
     code: 5,
-    stderr: expect.stringContaining("another client has changed the members before or after it"),
+    stderr: expect.stringContaining("another client has changed the members meanwhile"),
   });
 });
 
@@ -428,7 +428,7 @@ test.each(["bootstrap", "reset"])("%s without an answer does not blame the major
     getIdentity: () => identity(command === "reset" ? removed : {}),
     [command]: () => new Promise(() => {}),
   };
-  const failed = await rstore(command, "--peer-url", newcomer.url, "--timeout", "2s");
+  const failed = await rstore(command, "--peer-url", newcomer.url, "--timeout", "4s");
   expect(failed).toMatchObject({ code: 5, stderr: expect.stringContaining("see the log of that replica") });
   expect(failed.stderr).not.toContain("majority");
 });

@@ -56,7 +56,7 @@ export async function recoverCluster(
     return context.print({ recovered: false }, () => message);
   }
   if (interrupted !== undefined) {
-    const message = `the recovery of ${interrupted} was interrupted, and the data is in ${besides(interrupted)}: run that command again, with --in-place and its --confirm`;
+    const message = `the recovery of ${interrupted} was interrupted, and the data is in ${besides(interrupted)}: repeat the interrupted command, \`rstore recover ${interrupted} --in-place --confirm PLAN\``;
     throw new CliError(exitCodes.error, message);
   }
   const survivors: SurvivorReport[] = [];

@@ -271,7 +271,7 @@ describe("an import", () => {
         ? operationError(Reason.TOO_LARGE, Outcome.NOT_APPLIED)
         : undefined;
     const stdin = Array.from({ length: 20 }, (_, i) => `{"key":"k${i}","value":"x"}`).join("\n");
-    const stopped = await rstore(to, ["import", "--timeout", "30s"], { stdin });
+    const stopped = await rstore(to, ["import"], { stdin });
     expect(stopped).toMatchObject({ code: 4, stderr: expect.stringContaining("line 8: ") });
     expect(stopped.stderr).toMatch(/up to 7 are imported, and later ones may be: .*--from-line 8/);
   });
@@ -290,7 +290,7 @@ describe("an import", () => {
         : undefined;
     const kvs = ["a", "b"].map((key) => ({ key: btoa(key), value: btoa("x") }));
     const stdin = JSON.stringify({ header: {}, kvs });
-    const { stderr } = await rstore(to, ["import", "--timeout", "30s"], { stdin });
+    const { stderr } = await rstore(to, ["import"], { stdin });
     expect(stderr).toMatch(/line 1: key b: .*The import has written 1 key\n/);
     expect(await keysOf(to)).toEqual({ a: "x" });
   });
