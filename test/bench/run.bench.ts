@@ -246,7 +246,13 @@ function throughputOptions(flags: Flags): ThroughputOptions {
 }
 
 const progress = (line: string): void => console.error(line);
-const onRow = (row: Row): void => progress(Object.values(row).join("  "));
+const cellText = (cell: unknown): string => String(typeof cell === "number" ? Number(cell.toFixed(2)) : cell);
+const onRow = (row: Row): void =>
+  progress(
+    Object.entries(row)
+      .map(([name, cell]) => `${name}: ${cellText(cell)}`)
+      .join(", "),
+  );
 
 async function throughput(options: ThroughputOptions, format: OutputFormat): Promise<Report> {
   const rows = await measureThroughput({ ...options, onRow });

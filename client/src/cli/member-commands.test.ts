@@ -456,7 +456,7 @@ test("a change that is repeated says once why", async () => {
 
 test("a transfer of leadership without an answer is not called a write of a key", async () => {
   leader.hooks.membership = { transferLeadership: () => new Promise(() => {}) };
-  const moved = await runCli(["--endpoints", leader.url, "--timeout", "1s", "move-leader", "b"]);
+  const moved = await runCli(["--endpoints", leader.url, "--timeout", "3s", "move-leader", "b"]);
   expect(moved.code).not.toBe(0);
   expect(moved.stderr).toContain("look at the members before you repeat it");
   expect(moved.stderr).not.toContain("read the key");
