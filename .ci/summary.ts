@@ -65,7 +65,7 @@ function readResults(file: string): Results | undefined {
   }
 }
 
-/** The last lines of a long log are what people see first, and sometimes all that they see. */
+/** Repeats each failure for the end of the log, because a CI service may show only the last lines. */
 function describeFailures(file: string, results: Results): string[] {
   return results.failures.map(
     ({ where, text }) => `failed in ${file}: ${where}\n${text.replace(/^(?=.)/gm, "    ")}`,

@@ -47,7 +47,8 @@ export async function leaderPeerUrl(client: Client): Promise<string> {
 /**
  * Makes the change. The request contains the index of the configuration on which its target is based. It is therefore
  * safe to send again if its outcome is unknown: it is applied once, or refused because the configuration has changed.
- * Then the list shows whether it was applied. An operator may have made its next change by that time.
+ * After a refusal, the list of members shows whether an earlier attempt was applied. That list may already contain
+ * the operator's next change.
  */
 export async function changeConfiguration(
   client: Client,

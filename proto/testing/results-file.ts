@@ -7,11 +7,11 @@ import { JsonReporter, type TestModule } from "vitest/node";
 /** The bound of each message and each diff. */
 const TEXT_MAX_CHARACTERS = 2000;
 const FRAMES_MAX = 4;
-/** For each test, with causes. */
+/** The number of errors that are shown for one test. Causes count as errors. */
 const ERRORS_MAX = 3;
 
 export interface Failure {
-  /** The file, and the test or group in it. */
+  /** The path of the test file, followed by the name of the test or group that failed. */
   readonly where: string;
   readonly text: string;
 }
@@ -64,7 +64,7 @@ function describeErrors(errors: readonly SerializedError[]): string {
 }
 
 function describeError(error: SerializedError): string {
-  // Any value can be thrown, or be a cause.
+  // A thrown value or a cause need not be an `Error`, and then has no message.
   if (typeof error.message !== "string") return bounded(inspect(error));
   const { name = "Error", message, diff, stack } = error;
   // vitest's default reporter has put this prefix into the names of causes.

@@ -23,7 +23,7 @@ export interface Verdict {
 /** Random schedules report an unexpected error in this way, without its class. */
 const THROWN_IN_SCHEDULE = /^AssertionError: threw: /;
 
-/** A busy machine causes this without any mutation. */
+/** On a busy machine, a test can time out without any mutation. */
 const TIMED_OUT = /^\w+: (Test|Hook) timed out in /;
 
 /** Sorts the failures of a run of vitest: tests that noticed the mutation, and other errors. */

@@ -102,7 +102,8 @@ export async function observe(parts: InputParts): Promise<Observation> {
     now: nowMs,
     generation: resource.metadata.generation ?? 0,
     deleting: resource.metadata.deletionTimestamp !== undefined,
-    // The garbage collector removes its finalizer after the owner references, and the resource was read before the objects.
+    // A missing finalizer does not rule out a deletion with `--cascade=orphan`. The garbage collector removes the owner
+    // references first and its finalizer afterwards, so objects without an owner count, too.
     isOrphaning: resource.metadata.finalizers?.includes("orphan") === true || hasUnowned(objects),
     spec: {
       ...planSpec(store.spec),
