@@ -4,16 +4,17 @@ import { FakeClock } from "../../testing/fake-clock.ts";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { KubernetesObject, V1StatefulSet } from "../kube/objects.ts";
 import { selectorLabels } from "../platform/kubernetes/names.ts";
+import { StepOutdatedError } from "../platform/step-outdated-error.ts";
 import { finalizer } from "./finalizer.ts";
 
 /** A store with `whenDeleted: Delete`, its objects, and one claim. */
-async function createWorld() {
+async function createWorld(spec: object = {}) {
   const client = new FakeKubeClient();
   await client.create({
     apiVersion: "rstore.dev/v1alpha1",
     kind: "ReplicatedStore",
     metadata: { name: "demo", namespace: "shop" },
-    spec: { replicas: 1, storage: { whenDeleted: "Delete" } },
+    spec: { replicas: 1, storage: { whenDeleted: "Delete" }, ...spec },
   } as never);
   await client.create<KubernetesObject>({
     apiVersion: "v1",
@@ -28,11 +29,16 @@ async function createWorld() {
   const read = (kind: string, name = "demo") => client.objects.get(`${kind} shop/${name}`);
   const markDeleted = (...others: string[]) =>
     Object.assign(read("ReplicatedStore")!.metadata!, {
+      resourceVersion: "deleted",
       deletionTimestamp: new Date(0),
       finalizers: [finalizer, ...others],
     });
   const removeOwners = () => {
-    for (const { metadata } of client.objects.values()) delete metadata?.ownerReferences;
+    for (const { metadata } of client.objects.values()) {
+      if (metadata?.ownerReferences === undefined) continue;
+      delete metadata.ownerReferences;
+      metadata.resourceVersion += "-orphaned";
+    }
   };
   const state = () => ({
     hasClaim: read("PersistentVolumeClaim", "data-demo-0") !== undefined,
@@ -64,17 +70,33 @@ it("--cascade=orphan keeps pods and claims after the garbage collector has remov
   expect(state()).toEqual({ hasClaim: true, pods: 1, finalizers: [] });
 });
 
-it("--cascade=orphan keeps all objects if it comes between the reads of one reconcile", async () => {
-  const { client, turns, markDeleted, removeOwners, state } = await createWorld();
+it.each([
+  "shop",
+  "demo-authority",
+  "demo-member-tls",
+  "demo-server-tls",
+  "rstore-ca.demo.shop",
+  "demo-backup",
+])("--cascade=orphan keeps all objects if it comes just before a reconcile reads %s", async (next) => {
+  const { client, turns, markDeleted, removeOwners, state } = await createWorld({
+    tls: { members: "Required", clients: "Required" },
+    backup: { s3: { url: "s3://b/demo" } },
+  });
+  // Only a store with a cluster has a pod for backups.
+  Object.assign(client.objects.get("ReplicatedStore shop/demo")!, {
+    status: { clusterId: "00000000000000c1" },
+  });
+  await turns();
   const { before } = client;
   client.before = async (verb, name) => {
-    if (verb !== "read" || name !== "shop") return;
+    if (verb !== "read" || name !== next) return;
     client.before = before;
     markDeleted();
     removeOwners();
   };
+  await turns().catch((error: unknown) => expect(error).toBeInstanceOf(StepOutdatedError));
   await turns();
-  expect(state()).toEqual({ hasClaim: true, pods: 1, finalizers: [] });
   const owned = [...client.objects].filter(([, { metadata }]) => metadata?.ownerReferences !== undefined);
   expect(owned.map(([name]) => name)).toEqual([]);
+  expect(state()).toEqual({ hasClaim: true, pods: 1, finalizers: [] });
 });

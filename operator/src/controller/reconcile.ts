@@ -10,6 +10,7 @@ import { ignoredRestart } from "../platform/kubernetes/restart-request.ts";
 import { lacksPods, retryPods } from "../platform/kubernetes/retry-pods.ts";
 import { StatusWriter } from "../platform/kubernetes/status-writer.ts";
 import { type Store, storeFrom } from "../platform/kubernetes/store.ts";
+import { isDeleted } from "../platform/kubernetes/take-over.ts";
 import { smallestVolumeSize } from "../platform/kubernetes/volume-growth.ts";
 import type { StatusChange } from "../platform/status-change.ts";
 import { notObservedStatus } from "../status/not-observed.ts";
@@ -130,7 +131,7 @@ export class Reconciler {
     );
     // To take the objects over would undo a deletion with `--cascade=orphan` that came after the resource was read.
     const mayTakeOver = resource.metadata.deletionTimestamp === undefined && hasUnowned(objects);
-    if (mayTakeOver && (await this.#isDeleted(store))) return 0;
+    if (mayTakeOver && (await isDeleted(this.#parts.client, store))) return 0;
     const context = await this.#orNotObserved(resource, () =>
       observeStore(this.#parts, memory, store, { objects, plannedMs, isResting: false }),
     );
@@ -149,11 +150,6 @@ export class Reconciler {
     const isDone = isSettled && !input.deleting && !lacksPods(input) && !waitsForUnwatched(objects);
     if (isDone) memory.rest = { ...objects, resource: status.resource };
     return planned.requeueAfterSeconds * 1000;
-  }
-
-  async #isDeleted({ namespace, name, uid }: Store): Promise<boolean> {
-    const metadata = (await this.#parts.client.read(refOf(namespace, name)))?.metadata;
-    return metadata?.uid !== uid || metadata.deletionTimestamp !== undefined;
   }
 
   /** Reports a lasting refusal in status, and once as an Event. */

@@ -134,9 +134,11 @@ it("replaces an authority of an operator whose clock was ahead, which no replica
 it("owns Secrets that were restored with their namespace, so that they end with the store", async () => {
   await keep(0);
   const { serialNumber } = certificateOf("demo-member-tls");
-  for (const secret of client.objects.values()) delete secret.metadata!.ownerReferences;
+  const secrets = () => [...client.objects.values()].filter(({ kind }) => kind === "Secret");
+  for (const secret of secrets()) delete secret.metadata!.ownerReferences;
+  await client.create({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata });
   await keep(1);
-  const owners = [...client.objects.values()].map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid);
+  const owners = secrets().map(({ metadata }) => metadata?.ownerReferences?.[0]?.uid);
   expect(owners).toEqual(["u-1", "u-1"]);
   expect(certificateOf("demo-member-tls").serialNumber).toBe(serialNumber);
 });

@@ -15,6 +15,7 @@ import { NameTakenError, StepOutdatedError } from "../step-outdated-error.ts";
 import { memberHosts, names, objectLabels, ownerReference } from "./names.ts";
 import { hasOwner, obstacleFrom } from "./ownership.ts";
 import type { Store } from "./store.ts";
+import { assertMayTakeOver } from "./take-over.ts";
 
 export { AuthorityError };
 
@@ -135,6 +136,7 @@ export async function keep(
   const present = Object.values(content).includes("") ? undefined : content;
   const wanted = await next(present);
   if (wanted === present && found !== undefined && hasOwner(found)) return wanted;
+  await assertMayTakeOver(client, store, found);
   assertMayAct();
   const { uid, resourceVersion } = found?.metadata ?? {};
   const secret: V1Secret = {

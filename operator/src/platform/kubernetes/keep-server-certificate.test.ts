@@ -110,6 +110,7 @@ it("publishes both authorities for 30 days before and after the first certificat
 it("owns a ConfigMap that was restored with its namespace", async () => {
   await keep();
   delete client.objects.get(published)!.metadata!.ownerReferences;
+  await client.create({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata });
   await keep();
   expect(client.objects.get(published)?.metadata?.ownerReferences?.[0]?.uid).toBe("u-1");
 });

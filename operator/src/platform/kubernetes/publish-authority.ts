@@ -4,6 +4,7 @@ import { NameTakenError } from "../step-outdated-error.ts";
 import { type KeepParts, secretKeys } from "./keep-certificates.ts";
 import { names, objectLabels, ownerReference, ports } from "./names.ts";
 import { hasOwner, obstacleFrom } from "./ownership.ts";
+import { assertMayTakeOver } from "./take-over.ts";
 
 /**
  * Writes the certificate of the authority and the URL of the store into a ConfigMap, which pods of clients mount. `rstore`
@@ -26,6 +27,7 @@ export async function publishAuthority(
   const mayBeOwned = namespace === store.namespace;
   const isComplete = found !== undefined && (hasOwner(found) || !mayBeOwned);
   if (isComplete && isDeepStrictEqual(found.data, data)) return;
+  if (mayBeOwned) await assertMayTakeOver(client, store, found);
   assertMayAct();
   const { uid, resourceVersion } = found?.metadata ?? {};
   const wanted: V1ConfigMap = {

@@ -12,6 +12,7 @@ import { obstacleFrom } from "../ownership.ts";
 import { readStartWarning } from "../read-warnings.ts";
 import type { StatusWriter } from "../status-writer.ts";
 import type { Store } from "../store.ts";
+import { assertMayTakeOver } from "../take-over.ts";
 import { replicaStatus, waitingDetail } from "../waiting-detail.ts";
 import { askBackup, type BackupReport } from "./ask-backup.ts";
 import {
@@ -128,6 +129,7 @@ async function keepObjects(
       const obstacle = obstacleFrom(store, found, backupObjectLabels(store));
       if (obstacle !== undefined) return [trouble("NameTaken", obstacle.message)];
       if (object.kind === "Deployment") memory.refusal = refusalIn(found);
+      await assertMayTakeOver(client, store, found);
       assertMayAct();
       await applyOwn(parts, object, found);
     }
