@@ -80,3 +80,42 @@ test("a transaction is not repeated if another call in its function needs a comp
   );
   expect(work).toHaveBeenCalledTimes(1);
 });
+
+const unavailable = new RstoreError("unavailable", "no member answers");
+
+test.each<[string, string, (tx: Transaction) => Promise<unknown>]>([
+  ["a key", "unavailable", (tx) => tx.get("stock")],
+  ["a prefix with too many keys", "invalid-argument", (tx) => tx.list("orders/")],
+])("a transaction writes nothing if its function catches the failed read of %s", async (_, reason, read) => {
+  const get = vi.fn().mockRejectedValue(unavailable);
+  const range = async () => ({ header: { revision: 9n }, keyValues: [], more: true });
+  const txn = vi.fn().mockResolvedValue({ succeeded: true });
+  const withDefault = async (tx: Transaction): Promise<void> => {
+    await read(tx).catch(() => undefined);
+    tx.put("stock", "1");
+  };
+  const store = { get, range, txn } as unknown as Keyspace;
+  const error = await failure(transact(store, withDefault, { timeoutMs: 600_000 }));
+  expect(error).toMatchObject({ reason, outcome: "not-applied" });
+  expect(txn).not.toHaveBeenCalled();
+});
+
+test("a function that writes nothing may catch a failed read", async () => {
+  const store = { get: vi.fn().mockRejectedValue(unavailable) } as unknown as Keyspace;
+  const work = (tx: Transaction) => tx.getText("stock").catch(() => "unknown");
+  expect(await transact(store, work, { timeoutMs: 600_000 })).toBe("unknown");
+});
+
+test("a transaction is repeated if its function catches the error of a compacted read", async () => {
+  const get = vi
+    .fn()
+    .mockRejectedValueOnce(compacted)
+    .mockResolvedValue({ header: { revision: 9n }, keyValue: { value: Buffer.from("41"), modRevision: 8n } });
+  const store = { get, txn: async () => ({ succeeded: true }) } as unknown as Keyspace;
+  const increment = async (tx: Transaction): Promise<number> => {
+    const count = Number(await tx.getText("count").catch(() => "0")) + 1;
+    tx.put("count", String(count));
+    return count;
+  };
+  expect(await transact(store, increment, { timeoutMs: 600_000 })).toBe(42);
+});

@@ -28,6 +28,8 @@ export class Transaction {
   /** Whether the commit has begun. Later writes can't be part of it. */
   #isClosed = false;
   #isCompacted = false;
+  /** The first read that failed. The function may have caught its error. */
+  #failedRead: { readonly error: unknown } | undefined;
 
   /** @internal */
   constructor(store: Store, options: { readonly timeoutMs: number; readonly signal?: AbortSignal }) {
@@ -67,7 +69,7 @@ export class Transaction {
     const { keyValues, more, revision } = await this.#read((at) =>
       this.#store.range({ prefix: own, ...this.#options, ...at }),
     );
-    if (more) throw invalidField("prefix", "has more keys than a transaction can compare");
+    if (more) throw this.#failed(invalidField("prefix", "has more keys than a transaction can compare"));
     for (const keyValue of keyValues) this.#remember(keyValue.key, keyValue);
     // A key that was created since the read has a later revision.
     this.#ofPrefixes.push({ prefix: own, modRevision: revision + 1n, is: "<" });
@@ -106,6 +108,8 @@ export class Transaction {
     }
     this.#isClosed = true;
     if (this.#writes.size === 0) return true;
+    // A key that could not be read has no compare, so a write of a default would replace its value unnoticed.
+    if (this.#failedRead !== undefined) throw this.#failedRead.error;
     const compares = [...this.#compares.values(), ...this.#ofPrefixes];
     const txn = { compares, success: [...this.#writes.values()] };
     const { succeeded } = await this.#store.txn(txn, this.#options);
@@ -143,11 +147,17 @@ export class Transaction {
       this.#snapshot.catch(() => {});
       return await first;
     } catch (error) {
-      this.#isCompacted ||= error instanceof RstoreError && error.reason === "compacted";
-      throw error;
+      throw this.#failed(error);
     } finally {
       this.#reading--;
     }
+  }
+
+  /** Records the error of a read, and returns it. */
+  #failed(error: unknown): unknown {
+    this.#failedRead ??= { error };
+    this.#isCompacted ||= error instanceof RstoreError && error.reason === "compacted";
+    return error;
   }
 }
 
