@@ -7,6 +7,7 @@ import type { Command } from "commander";
 import type { Client } from "../client.ts";
 import { memberUrl, normalUrl } from "../normal-url.ts";
 import type { Auth, TlsOptions } from "../types.ts";
+import { clearProgressBar } from "./copy/progress-bar.ts";
 import type { Encoding } from "./encoding.ts";
 import { CliError, exitCodes } from "./exit-codes.ts";
 import { json } from "./output.ts";
@@ -177,6 +178,8 @@ export class CommandContext {
       /** Also uses members that the endpoints name. */
       discover = false,
       withoutUser = false,
+      /** False while the work has not called the store, for example because it waits for its input. */
+      hasAsked = (): boolean => true,
     } = {},
   ): Promise<T> {
     if (endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
@@ -187,7 +190,7 @@ export class CommandContext {
     const client = new Client({ ...options, ...identity });
     const timer = setTimeout(() => {
       // Every response of a working cluster contains the leader.
-      if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined) return;
+      if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined || !hasAsked()) return;
       this.progress(`rstore: no answer yet from ${endpoints.join(", ")}, trying for ${timeoutMs / 1_000} s`);
     }, silentReplicaMs);
     try {
@@ -205,6 +208,7 @@ export class CommandContext {
 
   /** Prints a progress line to standard error. */
   progress(line: string): void {
+    clearProgressBar();
     this.io.stderr.write(`${line}\n`);
   }
 }

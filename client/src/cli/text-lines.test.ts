@@ -1,3 +1,4 @@
+import { PassThrough } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { textLines } from "./text-lines.ts";
@@ -20,6 +21,13 @@ function utf16(text: string, isBigEndian: boolean): Buffer {
 }
 
 describe("the lines of a text", () => {
+  test("close their source when the reader stops at the first one", async () => {
+    const source = new PassThrough();
+    source.write("one\n");
+    for await (const _ of textLines(source, "keys")) break;
+    expect(source.destroyed).toBe(true);
+  });
+
   const text = "one é\n\nthree";
   test.each([
     ["as programs write it", Buffer.from(text)],

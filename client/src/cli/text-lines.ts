@@ -107,9 +107,17 @@ async function* readWhole(gunzip: AsyncIterable<Uint8Array>, name: string): Asyn
   }
 }
 
-async function* startingWith(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  yield first;
-  yield* rest;
+async function* startingWith(
+  first: Uint8Array,
+  rest: AsyncGenerator<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield first;
+    yield* rest;
+  } finally {
+    // The reader may stop within `first`. An open pipe would keep the process running.
+    await rest.return(undefined);
+  }
 }
 
 /**

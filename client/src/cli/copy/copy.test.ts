@@ -1,12 +1,17 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PassThrough, Readable } from "node:stream";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
-import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { announced } from "@rstore/proto/testing/skips";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { clientOf, replica } from "../../testing/client-harness.ts";
 import { type FakeReplica, operationError, wireError } from "../../testing/fake-replica.ts";
+import { run } from "../program.ts";
 
 let from: FakeReplica;
 let to: FakeReplica;
@@ -283,6 +288,47 @@ describe("an import", () => {
     expect(await keysOf(to)).toEqual({ a: "x" });
   });
 
+  test.skipIf(announced(process.platform !== "linux" && "they need Linux"))(
+    "from a named pipe ends at a signal, although the writer keeps the pipe open",
+    async () => {
+      const path = join(folder, "pipe");
+      execFileSync("mkfifo", [path]);
+      const writer = await open(path, "r+");
+      onTestFinished(() => writer.close());
+      await writer.write('{"key":"a","value":"x"}\n');
+      to.hooks.operation = () => void process.emit("SIGINT", "SIGINT");
+      expect(await rstore(to, ["import", path])).toMatchObject({
+        code: 130,
+        stderr: expect.stringContaining("continue with --from-line 2"),
+      });
+    },
+  );
+
+  test("that waits for its input does not say that the store has not answered", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const stdin = new Readable({
+      read() {
+        vi.advanceTimersByTime(5_000);
+        this.push(null);
+      },
+    });
+    const stderr = Object.assign(new PassThrough(), { isTTY: true });
+    const io = { stdin, stdout: new PassThrough(), stderr, env: {}, cwd: "/" };
+    await run(["--endpoints", to.url, "import"], io);
+    expect(String(stderr.read())).toMatch(/^rstore: standard input is empty/);
+  });
+
+  test.each([
+    ["text", Buffer.from("nonsense\n")],
+    ["gzip", gzipSync("nonsense\n")],
+  ])("closes an input that has not ended when it refuses a line of %s", async (_, bytes) => {
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    stdin.write(bytes);
+    expect(await run(["import", "--dry-run"], { stdin, stdout, stderr, env: {}, cwd: "/" })).toBe(2);
+    expect(stdin.destroyed).toBe(true);
+  });
+
   test("names the refused key of a line with many keys, and counts those that were written", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "b"
@@ -316,6 +362,10 @@ describe("an import", () => {
     const missing = await rstore(to, ["import", join(folder, "none")]);
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining("can't be read") });
     expect(existsSync(join(folder, "none"))).toBe(false);
+    expect(await rstore(to, ["import", folder])).toMatchObject({
+      code: 2,
+      stderr: `rstore: ${folder} can't be read: it is a folder\n`,
+    });
   });
 });
 

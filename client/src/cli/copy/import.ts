@@ -1,6 +1,3 @@
-import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
-import type { Readable } from "node:stream";
 import { shortened } from "@rstore/proto/words/shortened";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
@@ -12,6 +9,7 @@ import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
 import { endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
+import { openSource, type Source } from "./open-source.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
 
@@ -45,7 +43,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     const message = "name a file or pipe its contents to standard input: rstore import keys.jsonl";
     throw new CliError(exitCodes.usage, message);
   }
-  const source = file === undefined ? { stream: context.io.stdin } : await openFile(file);
+  const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
   let endedBy: NodeJS.Signals | undefined;
@@ -53,16 +51,21 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     (signal) => {
       endedBy = signal;
       releaseSignals();
-      // Without a majority, the wait takes `patienceMs`.
+      // The import ends after its writes in progress. Without a majority, they fail only after `patienceMs`.
       const waiting =
         "waiting until the lines in progress are written. A second signal ends the import at once";
       if (!dryRun) context.progress(`${signal}: ${waiting}`);
-      source.stream.destroy(new Error(signal));
+      // The error reaches `readInto`, which may not listen yet.
+      source.stream.on("error", () => {}).destroy(new Error(signal));
     },
     ["SIGINT", "SIGTERM", "SIGHUP"],
   );
+  let hasAsked = false;
   const run = async (client: Client | undefined): Promise<boolean> => {
-    const window = new PutWindow((item) => put(client, item, options, counts, context));
+    const window = new PutWindow((item) => {
+      hasAsked = true;
+      return put(client, item, options, counts, context);
+    });
     try {
       const isWhole = await readInto(window, source, name, { context, options, counts });
       await window.settled();
@@ -75,19 +78,18 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     }
   };
   try {
-    const isWhole = dryRun ? await run(undefined) : await context.withClient(run, { isLong: true });
+    const isWhole = dryRun
+      ? await run(undefined)
+      : await context.withClient(run, { isLong: true, hasAsked: () => hasAsked });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
     if (isWhole) return;
   } finally {
     releaseSignals();
+    // After a failure, a pipe that is still open would keep the process running.
+    source.stream.destroy();
   }
   const message = `${name} is incomplete: the export was interrupted, and keys are missing`;
   throw new CliError(exitCodes.error, message);
-}
-
-interface Source {
-  readonly stream: Readable & { readonly bytesRead?: number };
-  readonly size?: number;
 }
 
 /** Resolves when every key has been added. The result is whether the text is complete. */
@@ -124,17 +126,6 @@ async function readInto(
     );
   }
   return isWhole;
-}
-
-async function openFile(path: string): Promise<Source> {
-  try {
-    const { size } = await stat(path);
-    const stream = createReadStream(path);
-    await new Promise((resolve, reject) => stream.once("open", resolve).once("error", reject));
-    return { size, stream };
-  } catch (cause) {
-    throw new CliError(exitCodes.usage, `${path} can't be read: ${(cause as Error).message}`, { cause });
-  }
 }
 
 async function add(

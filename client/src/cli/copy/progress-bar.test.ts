@@ -1,6 +1,8 @@
 import { PassThrough } from "node:stream";
+import { Command } from "commander";
 import { expect, onTestFinished, test } from "vitest";
 import { takeSignals } from "../child-command.ts";
+import { type CliIo, CommandContext } from "../context.ts";
 import { ProgressBar } from "./progress-bar.ts";
 
 function drawnIn(columns: number): string {
@@ -24,4 +26,12 @@ test("the message about a signal is not printed on the line of the bar", () => {
   stderr.read();
   process.emit("SIGUSR2", "SIGUSR2");
   expect(stderr.read()).toBe("\r\x1b[KSIGUSR2\n");
+});
+
+test("a line of progress is not printed on the line of the bar", () => {
+  const stderr = Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY: true });
+  new ProgressBar({ stderr }, "copying").show(1);
+  expect(stderr.read()).toContain("copying: 1 key, ");
+  new CommandContext({ stderr } as Partial<CliIo> as CliIo, new Command()).progress("no answer yet");
+  expect(stderr.read()).toBe("\r\x1b[Kno answer yet\n");
 });

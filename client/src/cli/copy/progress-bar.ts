@@ -1,4 +1,5 @@
 import type { CliIo } from "../context.ts";
+import { plural } from "../plural.ts";
 
 const drawEveryMs = 200;
 const barCharacters = 24;
@@ -46,7 +47,7 @@ export class ProgressBar {
 }
 
 function barText(verb: string, keys: number, part: number | undefined, seconds: number): string {
-  const rate = `${numberText(keys)} keys, ${numberText(Math.round(keys / Math.max(seconds, 0.001)))}/s`;
+  const rate = `${numberText(keys)} ${plural(keys, "key")}, ${numberText(Math.round(keys / Math.max(seconds, 0.001)))}/s`;
   if (part === undefined) return `${verb}: ${rate}`;
   const whole = Math.min(1, Math.max(0, part));
   const filled = Math.round(whole * barCharacters);
