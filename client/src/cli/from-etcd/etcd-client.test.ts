@@ -73,7 +73,7 @@ function clientOf(endpoints: string, options: Partial<EtcdOptions> = {}): EtcdCl
   return client;
 }
 
-/** For tests that wait for the timeout, or advance their clock beyond it. */
+/** A short timeout for tests in which it must expire, in real time or on a fake clock. */
 const brief = { timeoutMs: 3_000 };
 
 const readFrom = (client: EtcdClient): Promise<unknown> => client.call((call) => client.kv.range({}, call));

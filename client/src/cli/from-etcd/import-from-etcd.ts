@@ -1,6 +1,6 @@
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
-import { clearProgressBar, numberText, ProgressBar } from "../copy/progress-bar.ts";
+import { numberText, ProgressBar } from "../copy/progress-bar.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { LeaseCalls } from "../lease/lease-calls.ts";
@@ -54,10 +54,8 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
               patienceMs,
               destination: options.destination,
               deleteExtra: options.deleteExtra,
-              onSilence: () => {
-                clearProgressBar();
-                context.progress("waiting for rstore to send its keys: is it down, or without a leader?");
-              },
+              onSilence: () =>
+                context.progress("waiting for rstore: is it down, without a leader, or behind a slow link?"),
             });
             await new EtcdImport({ context, options, range, leases, mirror }).run();
           },

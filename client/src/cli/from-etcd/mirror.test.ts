@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "../../client.ts";
 import type { LeaseCalls } from "../lease/lease-calls.ts";
 import type { EtcdClient } from "./etcd-client.ts";
@@ -34,4 +34,29 @@ test.each([
   });
   expect(await mirror.copy(2n, () => {})).toMatchObject({ keys: 2, written: written.length });
   expect({ puts, ttlMs: leases.ttlLeastMs }).toEqual({ puts: written, ttlMs: 60_000 });
+});
+
+test.each(["get", "put", "delete"])("a follower reports that its %s waits for rstore", async (method) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const answer = Promise.withResolvers<object>();
+  const atOnce = async () => ({ revision: 1n });
+  const keyspace = { get: atOnce, put: atOnce, delete: atOnce, [method]: () => answer.promise };
+  const onSilence = vi.fn();
+  const window = new Mirror({
+    range: {} as EtcdRange,
+    client: { prefix: () => keyspace } as unknown as Client,
+    destination: new Uint8Array(0),
+    leases: {} as LeaseCopies,
+    deleteExtra: false,
+    patienceMs: 60_000,
+    onSilence,
+  }).window();
+  const key = Buffer.from("a");
+  await window.add(1, { key, value: key, lease: 0n, isDeleted: method === "delete" });
+  await vi.advanceTimersByTimeAsync(21_000);
+  expect(onSilence).toHaveBeenCalledTimes(2);
+  answer.resolve({ revision: 1n });
+  await window.settled();
+  expect(vi.getTimerCount()).toBe(0);
 });

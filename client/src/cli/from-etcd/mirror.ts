@@ -13,6 +13,7 @@ import { mergeSides, type Sides } from "./merge-sides.ts";
 import { OwnRevisions } from "./own-revisions.ts";
 import { QueueOrder } from "./queue-order.ts";
 import { scanNewest } from "./scan-newest.ts";
+import { SilenceTimer } from "./silence-timer.ts";
 
 /** Limit of rstore. */
 const keyMaxBytes = 1_024;
@@ -81,7 +82,7 @@ export interface MirrorOptions {
   readonly deleteExtra: boolean;
   /** Deadline of each write, with its retries. */
   readonly patienceMs: number;
-  /** Called repeatedly while a read of all keys waits for rstore. */
+  /** Called repeatedly while reads or writes of keys wait for rstore. */
   readonly onSilence: () => void;
 }
 
@@ -89,6 +90,7 @@ export interface MirrorOptions {
 export class Mirror {
   readonly #options: MirrorOptions;
   readonly #rstore: Keyspace;
+  readonly #silence: SilenceTimer;
   readonly #own = new OwnRevisions();
   /** This import has copied all changes of etcd up to this revision. */
   #reached = 0n;
@@ -96,6 +98,7 @@ export class Mirror {
   constructor(options: MirrorOptions) {
     this.#options = options;
     this.#rstore = options.client.prefix(options.destination);
+    this.#silence = new SilenceTimer(options.onSilence);
   }
 
   /** Writes the changes of a follower, except to keys that another program has written in rstore. */
@@ -242,8 +245,8 @@ export class Mirror {
     options: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
   ): AsyncGenerator<KeySides, void, undefined> {
     const { keysOnly = false } = options;
-    const { range, onSilence } = this.#options;
-    return mergeSides(range.keys(revision, options), scanNewest(this.#rstore, keysOnly, onSilence));
+    const { range } = this.#options;
+    return mergeSides(range.keys(revision, options), scanNewest(this.#rstore, keysOnly, this.#silence));
   }
 
   /** Whether a copy leaves the key in rstore as it is. */
@@ -286,8 +289,8 @@ export class Mirror {
 
   /** Like `#replace`, but reads the key first, and leaves it if another program has written it. */
   async #replaceOwn(change: Change): Promise<KeyState | undefined> {
-    const { keyValue } = await this.#rstore
-      .get(change.key, { timeoutMs: this.#options.patienceMs })
+    const { keyValue } = await this.#silence
+      .during(this.#rstore.get(change.key, { timeoutMs: this.#options.patienceMs }))
       .catch((error: unknown) => {
         throw error instanceof RstoreError ? this.#errorOfKey(change.key, error) : error;
       });
@@ -303,10 +306,11 @@ export class Mirror {
       // etcd has deleted the keys of an expired lease.
       const isGone = isDeleted || (lease !== 0n && !(await leases.ensure(lease)));
       if (isGone) {
-        await this.#rstore.delete(key, options);
+        await this.#silence.during(this.#rstore.delete(key, options));
         return stateOf(undefined);
       }
-      const { revision } = await this.#rstore.put(key, value, { ...options, ...(lease !== 0n && { lease }) });
+      const put = this.#rstore.put(key, value, { ...options, ...(lease !== 0n && { lease }) });
+      const { revision } = await this.#silence.during(put);
       this.#own.addWritten(revision);
       return { modRevision: revision, hasLease: lease !== 0n };
     } catch (error) {

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Keyspace } from "../../keyspace.ts";
 import { scanNewest } from "./scan-newest.ts";
+import { SilenceTimer } from "./silence-timer.ts";
 
 test("a scan reports that it waits for rstore, but not that it waits for its reader", async () => {
   vi.useFakeTimers();
@@ -11,7 +12,7 @@ test("a scan reports that it waits for rstore, but not that it waits for its rea
     await answer.promise;
   }
   const onSilence = vi.fn();
-  const keys = scanNewest({ scan } as unknown as Keyspace, false, onSilence);
+  const keys = scanNewest({ scan } as unknown as Keyspace, false, new SilenceTimer(onSilence));
   await keys.next();
   await vi.advanceTimersByTimeAsync(65_000);
   const end = keys.next();
