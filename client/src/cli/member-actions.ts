@@ -175,7 +175,8 @@ async function newcomerAt(
 /** Members connect only to http URLs, also with TLS. */
 function asHttp(peerUrl: string): string {
   const url = new URL(normalUrl(peerUrl));
-  return url.protocol === "https:" ? `http://${url.hostname}:${url.port || 443}` : peerUrl;
+  if (url.protocol === "https:") return `http://${url.hostname}:${url.port || 443}`;
+  return peerUrl.includes("://") ? peerUrl : url.origin;
 }
 
 function memberFrom(list: MemberList, text: string): Member {

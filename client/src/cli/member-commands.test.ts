@@ -183,6 +183,11 @@ test("add stores no line end from a script with CRLF", async () => {
   expect(members.at(-1)).toMatchObject({ name: "e", peerUrl: newcomer.url, clientUrl: "http://e:1" });
 });
 
+test("add completes a peer URL without a scheme", async () => {
+  expect(await rstore("member", "add", "--peer-url", new URL(newcomer.url).host)).toMatchObject({ code: 0 });
+  expect(members.at(-1)).toMatchObject({ peerUrl: newcomer.url });
+});
+
 test("set with a URL means the replica that answers there now", async () => {
   members[2] = voter(3n, "c", newcomer.url);
   expect((await rstore("member", "set", "a", "b", newcomer.url)).code).toBe(0);

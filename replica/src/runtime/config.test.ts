@@ -178,7 +178,10 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ inflightMaxBytes: "1MiB" }, /--inflight-max-bytes must be at least --request-max-bytes/],
     [{ clientListen: "0.0.0.0:4001" }, /set --client-advertise/],
     [{ peerListen: "[::]:4101" }, /set --peer-advertise/],
-    [{ peerAdvertise: "ftp://x" }, /--peer-advertise/],
+    [{ peerAdvertise: "https://a:4101" }, /--peer-advertise: give an http URL, also with TLS, .*:4101/],
+    [{ join: "https://a:4101" }, /--join: give http URLs, also with TLS/],
+    [{ clientAdvertise: "a:4001" }, /--client-advertise: give an http or https URL/],
+    [{ traceEndpoint: "collector:4318" }, /--trace-endpoint: give an http or https URL/],
   ])("%o", (flags, message) => {
     expect(problem(() => loadConfig(flags, {}))).toMatch(message);
   });

@@ -43,22 +43,19 @@ export const address = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, "give host:port, such as 0.0.0.0:4001")
   .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
-export const url = z.union(
-  [z.literal(""), z.url({ protocol: /^http$/ })],
-  "give an http URL, such as http://a.example:4001",
-);
+/** The union reports the message of the URL for a text, and its own for other values. */
+const urlOrEmpty = (protocol: RegExp, error: string) =>
+  z.union([z.literal(""), z.url({ protocol, error })], error);
+export const url = urlOrEmpty(/^http$/, "give an http URL, also with TLS, such as http://a.example:4101");
 export const peerUrls = z
   .string()
   .refine(
     (text) => listFrom(text).every((one) => URL.parse(one)?.protocol === "http:"),
-    "give http URLs separated by commas, such as http://a.example:4101,http://b.example:4101",
+    "give http URLs, also with TLS, separated by commas, such as http://a.example:4101,http://b.example:4101",
   );
-export const clientUrl = z.union(
-  [z.literal(""), z.url({ protocol: /^https?$/ })],
-  "give an http or https URL, such as http://a.example:4001",
-);
-export const traceUrl = z.union(
-  [z.literal(""), z.url({ protocol: /^https?$/ })],
+export const clientUrl = urlOrEmpty(/^https?$/, "give an http or https URL, such as http://a.example:4001");
+export const traceUrl = urlOrEmpty(
+  /^https?$/,
   "give an http or https URL, such as http://collector:4318/v1/traces",
 );
 export const origins = z
