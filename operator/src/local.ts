@@ -20,4 +20,4 @@ export { checkPortRanges } from "./platform/process/ports.ts";
 export { type Ports, type SlotAddress, slotAddress, slotAddresses } from "./platform/process/slot-address.ts";
 export { readStatusFile, type StoredResource } from "./platform/process/status-file.ts";
 export { readStoreFile, storeFilePath, writeReplicas } from "./platform/process/store-file.ts";
-export { localCommand, shellWord, storeFolder } from "./platform/process/store-folder.ts";
+export { localCommand, storeFolder } from "./platform/process/store-folder.ts";

@@ -62,7 +62,9 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
   renameSync(folder, `${folder}.recovering`);
   expect(await rstore(undefined, ["recover", link])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining(`the data is in ${folder}.recovering`),
+    stderr: expect.stringContaining(
+      `the data is in ${folder}.recovering: finish it with \`rstore recover ${folder} --in-place --confirm ${plan}\``,
+    ),
   });
   expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: true });
   expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
@@ -77,4 +79,11 @@ test("a plan for --in-place prints a command with --in-place, and that of anothe
     code: 4,
     stderr: expect.stringContaining("the plan is for another disk"),
   });
+});
+
+test("the command that confirms a plan quotes a folder for the shell", async () => {
+  const folder = join(scratchDirectory("recover"), "my data");
+  await oneOfThree(folder);
+  const { stdout } = await rstore(undefined, ["recover", folder, "--in-place"]);
+  expect(stdout).toContain(`$ rstore recover '${folder}' --in-place --confirm`);
 });

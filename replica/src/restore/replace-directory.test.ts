@@ -160,6 +160,19 @@ test("an interrupted recovery begins again, and the old directory stays whole", 
   expect(await inspect(old)).toMatchObject({ memberId, keys: 1 });
 });
 
+test("a user without access to a directory is advised to be root, and not to take the directory over", async () => {
+  const { old, recovered, memberId } = await directoriesForTest();
+  const deny = (path: string) => Promise.reject(Object.assign(new Error("denied"), { code: "EACCES", path }));
+  const advice = (path: string) => `this user has no access to ${path}: run the command as root`;
+  const makeFolder = vi.spyOn(systemFiles, "makeFolder").mockImplementation(deny);
+  onTestFinished(() => makeFolder.mockRestore());
+  await expect(run("restore", recovered, {})).rejects.toThrow(advice(recovered));
+  const stat = vi.spyOn(systemFiles, "stat").mockImplementation(deny);
+  onTestFinished(() => stat.mockRestore());
+  await expect(inspect(old)).rejects.toThrow(advice(join(old, "superblock")));
+  await expect(run("replaced", old, { recovered, memberId })).rejects.toThrow(advice(recovered));
+});
+
 test("a mount point is refused with advice, and no copy stays beside it", async () => {
   const { old, recovered, memberId } = await directoriesForTest();
   await recover(old, recovered);

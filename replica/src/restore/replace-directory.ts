@@ -1,9 +1,10 @@
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { foreignNames } from "../storage/foreign-files.ts";
-import { durableRename, layoutOf, REMOVED_PREFIX } from "../storage/layout.ts";
+import { durableRename, layoutOf } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { hasData } from "./survivor.ts";
@@ -83,7 +84,10 @@ async function whileLocked<T>(old: string, work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Files of the user, such as certificates or backups, keep their paths. A replica may delete what stays with the old data. */
+/**
+ * Moves the user's files, such as certificates or backups, from `removed-…` into the new directory, because a replica may
+ * delete that folder. Then gives the new directory the name of the old one.
+ */
 async function putInPlace({ old, recovered }: Replacement, asideName: string): Promise<void> {
   const aside = join(recovered, asideName);
   const stuck: string[] = [];

@@ -44,7 +44,7 @@ export async function refuseUnfinishedRestore(directory: string): Promise<void> 
   const isComplete = await isMember(directory).catch(() => false);
   // The restore was complete, and ended before it removed the mark.
   if (isComplete) return removeMark(directory);
-  const message = `${directory} has an unfinished restore: run \`rstore restore\` again, which removes the remains`;
+  const message = `${directory} has an unfinished restore: repeat the interrupted \`rstore restore\` or \`rstore recover\`, which removes the remains`;
   throw new FatalError("wrongDirectory", message);
 }
 

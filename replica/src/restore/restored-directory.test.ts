@@ -59,7 +59,7 @@ test("no replica starts on an unfinished restore, and a later restore removes it
   await refuseUnfinishedRestore(dataDir);
 
   const first = await RestoredDirectory.create(config, failed);
-  await expect(refuseUnfinishedRestore(dataDir)).rejects.toThrow("has an unfinished restore");
+  await expect(refuseUnfinishedRestore(dataDir)).rejects.toThrow(/unfinished restore.*`rstore recover`/);
   await expect(RestoredDirectory.create(config, failed)).rejects.toThrow("is in use by another process");
   expect(existsSync(join(dataDir, "superblock"))).toBe(true);
   await first.abort();

@@ -27,6 +27,14 @@ test("a folder without the data of a replica stays as it is", async () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
+test("the error for a damaged disk names its folder, since a recovery may read several", async () => {
+  const path = folderForTest();
+  const { close } = await openLoneMember({ path });
+  await close();
+  for (const name of ["log", "raft"]) rmSync(join(path, name), { recursive: true, force: true });
+  await expect(Survivor.open(path, failed)).rejects.toThrow(`${path}: `);
+});
+
 test("the last disk can be read although its state differs from that of a lost leader", async () => {
   const path = folderForTest();
   const { member, close } = await openLoneMember({ path });

@@ -33,7 +33,11 @@ export class Survivor {
       throw new FatalError("wrongDirectory", `${dataDir} has no data of a replica`);
     }
     const options = { randomBytes, decodeConfiguration, onFatal: failed, keepsDamaged: true };
-    const directory = await openDataDirectory(dataDir, options);
+    const directory = await openDataDirectory(dataDir, options).catch((cause: unknown) => {
+      if (!(cause instanceof FatalError) || cause.message.includes(dataDir)) throw cause;
+      // A recovery may read several disks, and an error about damage names only a part, such as log/.
+      throw new FatalError(cause.reason, `${dataDir}: ${cause.message}`, { cause });
+    });
     try {
       const { clusterId, removedIndex } = directory.identity;
       const problem =

@@ -7,6 +7,7 @@ import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { restore } from "./restore.ts";
 import { belongsToMember } from "./restore-mark.ts";
 import { Survivor } from "./survivor.ts";
+import { withAccessAdvice } from "./with-access-advice.ts";
 
 type Tool = (
   config: ReplicaConfig,
@@ -14,8 +15,7 @@ type Tool = (
   failed: (error: FatalError) => void,
 ) => Promise<unknown>;
 
-/** Jobs on data directories that no replica uses. Each reads standard input and returns JSON. */
-export const tools: Readonly<Record<string, Tool>> = {
+const jobs: Readonly<Record<string, Tool>> = {
   restore,
   async recover(config, input, failed) {
     const request = await readJson<RecoverRequest>(input);
@@ -38,6 +38,14 @@ export const tools: Readonly<Record<string, Tool>> = {
     return report;
   },
 };
+
+/** Jobs on data directories that no replica uses. Each reads standard input and returns JSON. */
+export const tools: Readonly<Record<string, Tool>> = Object.fromEntries(
+  Object.entries(jobs).map(([name, job]): [string, Tool] => [
+    name,
+    (...given) => job(...given).catch((error: unknown) => Promise.reject(withAccessAdvice(error))),
+  ]),
+);
 
 async function readJson<T>(input: AsyncIterable<Uint8Array>): Promise<T> {
   const chunks: Uint8Array[] = [];

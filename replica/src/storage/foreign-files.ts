@@ -1,6 +1,7 @@
 import { join } from "node:path";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
-import { type Layout, REMOVED_PREFIX } from "./layout.ts";
+import type { Layout } from "./layout.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { parseSegmentName, unfinishedName } from "./segments/segment-maker.ts";
 

@@ -32,9 +32,6 @@ export interface Layout {
   readonly reserve: string;
 }
 
-/** Begins the name of the folder with the data of a removed member, which ends with its id. */
-export const REMOVED_PREFIX = "removed-";
-
 export function layoutOf(directory: string): Layout {
   const at = (...names: string[]): string => join(directory, ...names);
   return {

@@ -1,11 +1,12 @@
 import { dirname, join, resolve } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { appliedOf, initialConfiguration, LocalDirectory } from "./data-directory.ts";
 import { releaseReserveIfFull } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
 import { refuseForeignFiles, removeSnapshots } from "./foreign-files.ts";
-import { flushFile, type Layout, layoutOf, REMOVED_PREFIX, unusable } from "./layout.ts";
+import { flushFile, type Layout, layoutOf, unusable } from "./layout.ts";
 import type { FileSystem, Machine } from "./machine.types.ts";
 import { type FoundLog, openLog } from "./open-log.ts";
 import type { OpenContext } from "./open-raft.ts";

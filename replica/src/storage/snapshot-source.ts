@@ -1,13 +1,13 @@
 import { createHash, type Hash } from "node:crypto";
 import { basename, join } from "node:path";
 import { crc32 } from "node:zlib";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { assert } from "../assert.ts";
 import type { SnapshotMetadata } from "../raft/types.ts";
 import { copyRecords } from "./copy-records.ts";
 import { measureSpace } from "./disk-space.ts";
 import type { Environment } from "./environment.ts";
 import { isFull, isUnaccounted } from "./io-error.ts";
-import { REMOVED_PREFIX } from "./layout.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { isStoreDamage } from "./open-store.ts";

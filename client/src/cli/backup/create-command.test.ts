@@ -60,7 +60,7 @@ describe("a full copy", () => {
     return { folder, backup };
   }
 
-  /** Writes the backup that the last part of `namedAs` describes. */
+  /** Writes a backup to `path`. Its header takes the cluster id and the revisions from the file name of `namedAs`. */
   async function writeWithoutChanges(path: string, namedAs: string = path): Promise<void> {
     const { clusterId, afterRevision, revision } = entryFromName(basename(namedAs), 0)!;
     const content = { clusterId, afterRevision, revision, time: "", clusterVersion: 1, writtenBy: "test" };

@@ -1,5 +1,5 @@
 import { readdir, readlink, realpath } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
 import type {
   RecoverRequest,
@@ -8,7 +8,9 @@ import type {
   RestoreResult,
   SurvivorReport,
 } from "@rstore/proto/backup/restore-stream";
-import type { CommandContext } from "../context.ts";
+import { shellWord } from "@rstore/proto/program/shell-word";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
 import { plural } from "../plural.ts";
@@ -33,6 +35,13 @@ interface RecoveryPlan {
   readonly survivors: readonly SurvivorReport[];
 }
 
+/** A recovery in place that has moved the old directory into the new one, and has not renamed the new one. */
+interface InterruptedRecovery {
+  readonly folder: string;
+  /** Where the old directory is now. */
+  readonly aside: string;
+}
+
 /** Shows what is left of a cluster without a majority, and makes a new cluster of it when that plan is confirmed. */
 export async function recoverCluster(
   context: CommandContext,
@@ -46,7 +55,7 @@ export async function recoverCluster(
   if (await isReplaced(context, folders, flags)) {
     if (interrupted !== undefined) {
       const lines = [
-        `finished the interrupted recovery: start the first replica on ${interrupted}`,
+        `finished the interrupted recovery: start the first replica on ${interrupted.folder}`,
         OTHERS_ADVICE,
       ];
       return context.print({ recovered: true }, () => lines.join("\n"));
@@ -56,14 +65,13 @@ export async function recoverCluster(
     return context.print({ recovered: false }, () => message);
   }
   if (interrupted !== undefined) {
-    const message = `the recovery of ${interrupted} was interrupted, and the data is in ${besides(interrupted)}: repeat the interrupted command, \`rstore recover ${interrupted} --in-place --confirm PLAN\``;
+    const { folder, aside } = interrupted;
+    const planId = recoveryPlanId(await inspect(io, aside));
+    const message = `the recovery of ${folder} was interrupted, and the data is in ${besides(folder)}: finish it with \`rstore recover ${shellWord(folder)} --in-place --confirm ${planId}\``;
     throw new CliError(exitCodes.error, message);
   }
   const survivors: SurvivorReport[] = [];
-  for (const folder of folders) {
-    const tool = new ReplicaTool(io, "inspect", ["--data-dir", resolve(io.cwd, folder)]);
-    survivors.push(await tool.end<SurvivorReport>());
-  }
+  for (const folder of folders) survivors.push(await inspect(io, resolve(io.cwd, folder)));
   const plan = planRecovery(survivors);
   if (flags.confirm === undefined) {
     await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors }, () =>
@@ -91,7 +99,7 @@ export async function recoverCluster(
   const result = await tool.end<RestoreResult>();
   const [kept, made] =
     flags.inPlace === true
-      ? [`the old data is in ${from}/removed-${memberId}`, from]
+      ? [`the old data is in ${join(from, REMOVED_PREFIX + memberId)}`, from]
       : [`${from} is unchanged`, dataDir];
   await context.print({ ...result, revision: Number(result.revision) }, () =>
     [
@@ -100,6 +108,10 @@ export async function recoverCluster(
       OTHERS_ADVICE,
     ].join("\n"),
   );
+}
+
+function inspect(io: CliIo, folder: string): Promise<SurvivorReport> {
+  return new ReplicaTool(io, "inspect", ["--data-dir", folder]).end<SurvivorReport>();
 }
 
 /**
@@ -117,11 +129,11 @@ function besides(folder: string): string {
   return `${folder}.recovering`;
 }
 
-/** The first folder that an interrupted recovery has moved into the new directory. */
-async function interruptedAmong(paths: readonly string[]): Promise<string | undefined> {
+async function interruptedAmong(paths: readonly string[]): Promise<InterruptedRecovery | undefined> {
   for (const folder of await Promise.all(paths.map((path) => behindLinks(path)))) {
     const names = await readdir(besides(folder)).catch(() => []);
-    if (names.some((name) => name.startsWith("removed-"))) return folder;
+    const asideName = names.find((name) => name.startsWith(REMOVED_PREFIX));
+    if (asideName !== undefined) return { folder, aside: join(besides(folder), asideName) };
   }
   return undefined;
 }
@@ -183,6 +195,6 @@ async function planText({ id, chosen, survivors }: RecoveryPlan, { inPlace }: Re
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
     `Whatever members ${new Intl.ListFormat("en-GB").format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
     "If one of their disks can be brought back, do that instead. Otherwise make sure that they never start again, and run",
-    `  $ rstore recover ${survivors.map(({ dataDir }) => dataDir).join(" ")} ${destination} --confirm ${id}`,
+    `  $ rstore recover ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${destination} --confirm ${id}`,
   ].join("\n");
 }

@@ -52,6 +52,11 @@ export class ReplicaTool {
     await this.#ended;
     const { exitCode, signalCode } = this.#child;
     if (exitCode === 0) return JSON.parse(this.#stdout) as T;
+    if (signalCode === "SIGKILL") {
+      throw new BackupError(
+        "the replica's program was killed (SIGKILL), perhaps for lack of memory: run the command again",
+      );
+    }
     // LMDB prints errors of its own before the message.
     const why = this.#stderr
       .split(/^rstore-replica: /m)

@@ -1,4 +1,5 @@
-import { localCommand, type SlotAddress, shellWord, tlsFiles } from "@rstore/operator/local";
+import { localCommand, type SlotAddress, tlsFiles } from "@rstore/operator/local";
+import { shellWord } from "@rstore/proto/program/shell-word";
 import { type CliIo, defaultEndpoint } from "../context.ts";
 import { plural } from "../plural.ts";
 import { typedCommand } from "../typed-commands.ts";

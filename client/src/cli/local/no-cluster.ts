@@ -1,7 +1,10 @@
 import { existsSync, readdirSync } from "node:fs";
 import { keeperFilePath, LocalError, localCommand } from "@rstore/operator/local";
 
-/** The error for a folder without processes.json or status.json. Only the former has the ports. */
+/**
+ * The error for a folder that lacks processes.json or status.json. The ports of the store are saved in processes.json,
+ * so the user must give them again only if that file is missing.
+ */
 export function noClusterError(folder: string): LocalError {
   const path = keeperFilePath(folder);
   const start = localCommand("up", folder);

@@ -1,8 +1,9 @@
+import { shellWord } from "@rstore/proto/program/shell-word";
 import type { Reason } from "../../api/v1alpha1/reasons.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import { statusFilePath } from "./status-file.ts";
-import { localCommand, shellWord } from "./store-folder.ts";
+import { localCommand } from "./store-folder.ts";
 
 export interface AdviceContext {
   readonly folder: string;

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { misreadPath } from "@rstore/proto/program/misread-path";
+import { shellWord } from "@rstore/proto/program/shell-word";
 import { LocalError } from "./local-error.ts";
 
 /** Default folder of `rstore local`. */
@@ -16,9 +17,4 @@ export function storeFolder(cwd: string, data: string): string {
 export function localCommand(words: string, folder: string): string {
   const data = folder === resolve(defaultFolder) ? "" : ` --data ${shellWord(folder)}`;
   return `rstore local ${words}${data}`;
-}
-
-/** Quotes a word for a shell if necessary. */
-export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
