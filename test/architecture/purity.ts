@@ -55,6 +55,12 @@ export const simulated = {
   tokens: [
     ...timeAndChance,
     {
+      // Hashes of node:crypto are allowed, and so is a parameter that is named `randomBytes`.
+      token:
+        /(?<![.\w$])crypto\s*\.|\b(?:random(?:Bytes|Fill|Int|UUID)\w*|getRandomValues)(?<=\bimport\s*\{[^}]*)/g,
+      instead: "take random numbers as an argument",
+    },
+    {
       token: /(?<![.\w$])(?:setTimeout|setInterval|setImmediate)\b/g,
       instead: "use the clock that is handed in",
     },

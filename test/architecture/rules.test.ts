@@ -155,14 +155,19 @@ describe("simulated code", () => {
     "setImmediate(f);",
     "const now = performance.now();",
     "const r = Math.random;",
+    "const id = crypto.randomUUID();",
+    'import { createHash, randomBytes } from "node:crypto";',
+    'import { randomInt as draw } from "node:crypto";',
     'import { open } from "node:fs/promises";',
     "process.exit(1);",
   ])("refused: %s", (text) => expect(broken(checkAmbience, path, text)).toEqual([`${path}:1`]));
 
-  it.each(["await clock.after(1, f);", "Promise.resolve();", 'import { crc32 } from "node:zlib";'])(
-    "allowed: %s",
-    (text) => expect(broken(checkAmbience, path, text)).toEqual([]),
-  );
+  it.each([
+    "await clock.after(1, f);",
+    "Promise.resolve();",
+    'import { crc32 } from "node:zlib";',
+    'import { createHash } from "node:crypto"; const { randomBytes } = options;',
+  ])("allowed: %s", (text) => expect(broken(checkAmbience, path, text)).toEqual([]));
 
   it("is not checked where it provides the real clock and files, nor outside of the simulation", () => {
     for (const other of [
