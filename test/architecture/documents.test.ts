@@ -128,7 +128,7 @@ describe("references in the documents", () => {
     expect(selectors.length).toBeGreaterThan(0);
     expect(selectors.filter((labels) => !labels.includes("app.kubernetes.io/name=rstore"))).toEqual([]);
   });
-  it("docs/faults.md contains every fault id that code, tests and decisions use", () => {
+  it("docs/faults.md has one row for every fault id that code, tests and decisions use", () => {
     const texts = [
       ...loadSources(["replica", "operator", "client", "charts", "test"]),
       ...documents.filter(({ path }) => path.startsWith("docs/adr/")),
@@ -142,6 +142,8 @@ describe("references in the documents", () => {
     );
     expect(new Set(cited).size).toBeGreaterThan(50);
     expect([...new Set(cited)].filter((id) => !rows.includes(id))).toEqual([]);
+    const repeated = rows.filter((id, at) => rows.indexOf(id) !== at);
+    expect(repeated, "ids with a second row; take the next free one").toEqual([]);
   });
   it("the API server accepts every ReplicatedStore and every patch in the documents", () => {
     const specs = documents.flatMap(({ path, text }) => specsIn(text).map((spec) => ({ path, spec })));
