@@ -29,7 +29,7 @@ export interface Surroundings {
   readonly randomSeed: () => number;
 }
 
-/** Returns true if no property was violated. Throws a UsageError for unreadable files. */
+/** Returns true if no property was violated. Throws a UsageError if a plan cannot be read, or the trace written. */
 export async function carryOut(request: Request, surroundings: Surroundings): Promise<boolean> {
   const say = request.json ? surroundings.writeError : surroundings.write;
   const regressions = request.regressions ? surroundings.regressions().map(planJob) : [];
@@ -93,7 +93,11 @@ function createSingleRunner(
       isFirst = false;
       const lines: string[] = [];
       const outcome = await runJob(runPlan, job, { transcript: (line) => lines.push(line) });
-      writeFile(resolvePath(trace), `${lines.join("\n")}\n`);
+      try {
+        writeFile(resolvePath(trace), `${lines.join("\n")}\n`);
+      } catch (error) {
+        throw new UsageError(`the trace cannot be written: ${(error as Error).message}`);
+      }
       return outcome;
     },
     close() {},

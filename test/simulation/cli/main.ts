@@ -12,6 +12,13 @@ const folder = (name: string): string => fileURLToPath(new URL(`../${name}`, imp
 /** The longest plans take less than a minute. A run beyond this limit hangs. */
 const runMaxMs = 300_000;
 
+// A reader may close the pipe, as `head` does. The exit code must still say whether a property was violated.
+for (const stream of [process.stdout, process.stderr]) {
+  stream.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") throw error;
+  });
+}
+
 const progress = createProgress(process.stderr);
 
 const surroundings: Surroundings = {

@@ -67,8 +67,10 @@ export function requestOf(flags: Flags): Request {
   if (by !== undefined && source?.kind !== "fresh") {
     throw new UsageError("--by selects fresh seeds: use it with --fresh or --ci");
   }
-  if (trace !== undefined && !isSingle(source)) {
-    throw new UsageError("--trace writes the transcript of one run: use it with --seed or --plan");
+  if (trace !== undefined && (!isSingle(source) || flags.regressions === true)) {
+    throw new UsageError(
+      "--trace writes the transcript of one run: use it with --seed or --plan, and without --regressions",
+    );
   }
   const minutes = flags.minutes ?? (ci ? ciMinutes : undefined);
   return {

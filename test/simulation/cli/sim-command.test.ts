@@ -1,3 +1,5 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,10 +28,14 @@ function resultOf(plan: Plan, property?: string): RunResult {
 interface Fake {
   readonly runPlan?: RunPlan;
   readonly regressions?: readonly string[];
+  readonly writeFile?: Surroundings["writeFile"];
 }
 
 /** Runs the command with a fake run function and returns its output. */
-async function sim(args: string, { runPlan = (plan) => resultOf(plan), regressions = [] }: Fake = {}) {
+async function sim(
+  args: string,
+  { runPlan = (plan) => resultOf(plan), regressions = [], writeFile }: Fake = {},
+) {
   const files = new Map<string, string>();
   const seeds: number[] = [];
   let out = "";
@@ -49,7 +55,7 @@ async function sim(args: string, { runPlan = (plan) => resultOf(plan), regressio
       err += text;
     },
     progress: () => {},
-    writeFile: (path, text) => files.set(path, text),
+    writeFile: writeFile ?? ((path, text) => files.set(path, text)),
     resolvePath: (path) => `/here/${path}`,
     regressions: () => regressions,
     failuresFolder: "/failures",
@@ -72,6 +78,7 @@ test("invalid flags end with code 64 and an explanation", async () => {
     ["--seed 1 --by abc", "--by selects fresh seeds"],
     ["--by", "argument missing"],
     ["--seeds 1..2 --trace t.txt", "--trace"],
+    ["--seed 1 --regressions --trace t.txt", "--trace"],
     ["--plan nowhere.json", "cannot be read"],
     ["run", "too many arguments"],
   ] as const) {
@@ -209,6 +216,23 @@ test("--trace writes the transcript of the run", async () => {
   const { code, files } = await sim("--seed 1 --trace run.txt", { runPlan });
   expect(code).toBe(0);
   expect(files.get("/here/run.txt")).toBe("first\nsecond\n");
+});
+
+test("a trace that cannot be written does not end with the code of a violation", async () => {
+  const writeFile = (): never => {
+    throw new Error("EISDIR");
+  };
+  expect(await sim("--seed 1 --trace docs", { writeFile })).toMatchObject({
+    code: 64,
+    err: expect.stringContaining("the trace cannot be written: EISDIR"),
+  });
+});
+
+test("a reader that closes the pipe does not change the exit code", async () => {
+  const main = join(import.meta.dirname, "main.ts");
+  const child = spawn(process.execPath, [main, "--help"], { stdio: ["ignore", "pipe", "inherit"] });
+  child.stdout.destroy();
+  expect(await once(child, "exit")).toEqual([0, null]);
 });
 
 test("--json prints a single object, also after a failure", async () => {
