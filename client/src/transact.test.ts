@@ -86,6 +86,9 @@ const unavailable = new RstoreError("unavailable", "no member answers");
 test.each<[string, string, (tx: Transaction) => Promise<unknown>]>([
   ["a key", "unavailable", (tx) => tx.get("stock")],
   ["a prefix with too many keys", "invalid-argument", (tx) => tx.list("orders/")],
+  ["a key with options", "invalid-argument", (tx) => tx.get("stock", { timeoutMs: 100 } as never)],
+  ["a prefix with options", "invalid-argument", (tx) => tx.list("orders/", { limit: 1 } as never)],
+  ["a key of a wrong type", "invalid-argument", (tx) => tx.get(undefined as never)],
 ])("a transaction writes nothing if its function catches the failed read of %s", async (_, reason, read) => {
   const get = vi.fn().mockRejectedValue(unavailable);
   const range = async () => ({ header: { revision: 9n }, keyValues: [], more: true });

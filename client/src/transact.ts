@@ -39,14 +39,18 @@ export class Transaction {
 
   /** The value, including this transaction's own writes; undefined if the key does not exist. */
   async get(key: BytesLike, options?: never): Promise<Uint8Array | undefined> {
-    refuseOptions(options, "tx.get", "it reads one key, at the revision of the transaction");
-    const own = ownBytes(key, "key");
-    const written = this.#writes.get(mapKeyFrom(own));
-    if (written?.type === "put") return ownBytes(written.value ?? "", "value");
-    if (written !== undefined) return undefined;
-    const { keyValue } = await this.#read((at) => this.#store.get(own, { ...this.#options, ...at }));
-    this.#remember(own, keyValue);
-    return keyValue?.value;
+    try {
+      refuseOptions(options, "tx.get", "it reads one key, at the revision of the transaction");
+      const own = ownBytes(key, "key");
+      const written = this.#writes.get(mapKeyFrom(own));
+      if (written?.type === "put") return ownBytes(written.value ?? "", "value");
+      if (written !== undefined) return undefined;
+      const { keyValue } = await this.#read((at) => this.#store.get(own, { ...this.#options, ...at }));
+      this.#remember(own, keyValue);
+      return keyValue?.value;
+    } catch (error) {
+      throw this.#failed(error);
+    }
   }
 
   async getText(key: BytesLike, options?: never): Promise<string | undefined> {
@@ -64,16 +68,20 @@ export class Transaction {
    * number is limited by the replicas' setting txn_max_operations, 128 by default.
    */
   async list(prefix: BytesLike, options?: never): Promise<readonly KeyValue[]> {
-    refuseOptions(options, "tx.list", "it reads all keys with the prefix, in ascending order");
-    const own = ownBytes(prefix, "prefix");
-    const { keyValues, more, revision } = await this.#read((at) =>
-      this.#store.range({ prefix: own, ...this.#options, ...at }),
-    );
-    if (more) throw this.#failed(invalidField("prefix", "has more keys than a transaction can compare"));
-    for (const keyValue of keyValues) this.#remember(keyValue.key, keyValue);
-    // A key that was created since the read has a later revision.
-    this.#ofPrefixes.push({ prefix: own, modRevision: revision + 1n, is: "<" });
-    return keyValues;
+    try {
+      refuseOptions(options, "tx.list", "it reads all keys with the prefix, in ascending order");
+      const own = ownBytes(prefix, "prefix");
+      const { keyValues, more, revision } = await this.#read((at) =>
+        this.#store.range({ prefix: own, ...this.#options, ...at }),
+      );
+      if (more) throw invalidField("prefix", "has more keys than a transaction can compare");
+      for (const keyValue of keyValues) this.#remember(keyValue.key, keyValue);
+      // A key that was created since the read has a later revision.
+      this.#ofPrefixes.push({ prefix: own, modRevision: revision + 1n, is: "<" });
+      return keyValues;
+    } catch (error) {
+      throw this.#failed(error);
+    }
   }
 
   /** Adds a write. All writes are applied together when the function has returned. */
@@ -146,8 +154,6 @@ export class Transaction {
       // The error of a read that fails goes to its caller.
       this.#snapshot.catch(() => {});
       return await first;
-    } catch (error) {
-      throw this.#failed(error);
     } finally {
       this.#reading--;
     }
