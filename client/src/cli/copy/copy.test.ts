@@ -329,6 +329,17 @@ describe("an import", () => {
     expect(stdin.destroyed).toBe(true);
   });
 
+  test.each([
+    ["text", Buffer.from('{"key":"a","value":"x"}\n')],
+    ["gzip", gzipSync('{"key":"a","value":"x"}\n')],
+  ])("reports a failed write although its input of %s is silent", async (_, bytes) => {
+    to.hooks.operation = () => operationError(Reason.TOO_LARGE, Outcome.NOT_APPLIED);
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    stdin.write(bytes);
+    await run(["--endpoints", to.url, "import"], { stdin, stdout, stderr, env: {}, cwd: "/" });
+    expect(String(stderr.read())).toMatch(/^rstore: standard input, line 1: key a: /);
+  });
+
   test("names the refused key of a line with many keys, and counts those that were written", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "b"

@@ -46,6 +46,8 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
+  // The error reaches `readInto`, which may not listen yet.
+  const stopReading = (): void => void source.stream.on("error", () => {}).destroy(new Error("stopped"));
   let endedBy: NodeJS.Signals | undefined;
   const releaseSignals = takeSignals(
     (signal) => {
@@ -55,8 +57,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
       const waiting =
         "waiting until the lines in progress are written. A second signal ends the import at once";
       if (!dryRun) context.progress(`${signal}: ${waiting}`);
-      // The error reaches `readInto`, which may not listen yet.
-      source.stream.on("error", () => {}).destroy(new Error(signal));
+      stopReading();
     },
     ["SIGINT", "SIGTERM", "SIGHUP"],
   );
@@ -64,17 +65,20 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const run = async (client: Client | undefined): Promise<boolean> => {
     const window = new PutWindow((item) => {
       hasAsked = true;
-      return put(client, item, options, counts, context);
+      const done = put(client, item, options, counts, context);
+      // The next line of a pipe may never come.
+      done.catch(stopReading);
+      return done;
     });
     try {
       const isWhole = await readInto(window, source, name, { context, options, counts });
       await window.settled();
       return isWhole;
     } catch (error) {
-      await window.settled().catch(() => {});
+      const putError = await window.settled().catch((failure: unknown) => failure);
       const signal = endedBy && new CliError(codeOfSignal(endedBy), `${name}: ended by ${endedBy}`);
       const rest = dryRun ? "" : importedText(window, counts);
-      throw stopped(signal ?? error, name, window, rest);
+      throw stopped(signal ?? putError ?? error, name, window, rest);
     }
   };
   try {
