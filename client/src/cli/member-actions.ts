@@ -179,8 +179,15 @@ function asHttp(peerUrl: string): string {
   return peerUrl.includes("://") ? peerUrl : url.origin;
 }
 
+/** Whether an argument is a URL, or a host and a port that are not the name of a member. */
+function isUrl({ members }: MemberList, text: string): boolean {
+  if (/^https?:\/\//i.test(text)) return true;
+  return /:\d+\/?$/.test(text) && !members.some(({ name }) => name === text);
+}
+
 function memberFrom(list: MemberList, text: string): Member {
-  const member = findMember(list, text);
+  const url = isUrl(list, text) ? normalUrl(text) : "";
+  const member = findMember(list, text) ?? (url === "" ? undefined : findMember(list, asHttp(url)));
   if (member !== undefined) return member;
   const known = list.members
     .map(({ id, name, peerUrl }) => `${idText(id)} (${name}) at ${peerUrl}`)
@@ -232,8 +239,7 @@ export async function setMembers(
     const add: Newcomer[] = [];
     for (const text of texts) {
       // A new replica with an empty disk may run at the URL of a known member.
-      const isUrl = /^https?:\/\//.test(text);
-      const named = isUrl ? undefined : memberFrom(present, text);
+      const named = isUrl(present, text) ? undefined : memberFrom(present, text);
       if (named?.kind === "voter") keep.add(named.id);
       else add.push(named ?? (await newcomerAt({ peerUrl: text }, client, context)));
     }

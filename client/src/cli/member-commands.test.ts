@@ -1,8 +1,13 @@
+import { once } from "node:events";
+import { type AddressInfo, connect } from "node:net";
+import { pipeline } from "node:stream";
+import { createServer } from "node:tls";
 import { create } from "@bufbuild/protobuf";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore/proto/rstore/v1/membership";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { createTestAuthority } from "@rstore/proto/testing/test-authority";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 
@@ -84,6 +89,19 @@ function identity(fields: { clusterId?: bigint; removed?: boolean; removedIndex?
 
 function rstore(...argv: string[]) {
   return runCli(["--endpoints", leader.url, "--timeout", "20s", ...argv]);
+}
+
+/** Serves a replica with TLS on another port. */
+async function withTls(replica: FakeReplica): Promise<{ address: string; caFile: string }> {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const { cert, key } = await authority.issue("replica");
+  const server = createServer({ cert, key, ALPNProtocols: ["h2"] }, (socket) => {
+    pipeline(socket, connect(Number(new URL(replica.url).port), "127.0.0.1"), socket, () => {});
+  });
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, caFile: authority.caFile };
 }
 
 const shapes = () =>
@@ -192,6 +210,29 @@ test("set with a URL means the replica that answers there now", async () => {
   members[2] = voter(3n, "c", newcomer.url);
   expect((await rstore("member", "set", "a", "b", newcomer.url)).code).toBe(0);
   expect(changes.at(-1)!.members.map(({ id }) => id)).toEqual([1n, 2n, 4n]);
+});
+
+test("set stores an https peer URL as http, since members connect only to such URLs", async () => {
+  const { address, caFile } = await withTls(newcomer);
+  const set = await rstore("member", "set", "a", "b", `https://${address}`, "--ca-file", caFile);
+  expect(set).toMatchObject({ code: 0 });
+  expect(members.at(-1)).toMatchObject({ id: 4n, kind: MemberKind.VOTER, peerUrl: `http://${address}` });
+});
+
+test("set completes a peer URL without a scheme", async () => {
+  expect(await rstore("member", "set", "a", "b", new URL(newcomer.url).host)).toMatchObject({ code: 0 });
+  expect(members.at(-1)).toMatchObject({ id: 4n, peerUrl: newcomer.url });
+});
+
+test("set keeps a member whose name looks like an address", async () => {
+  members[1] = voter(2n, new URL(newcomer.url).host, "http://b:1");
+  expect(await rstore("member", "set", "a", members[1].name)).toMatchObject({ code: 0 });
+  expect(members.map(({ id }) => id).sort()).toEqual([1n, 2n]);
+});
+
+test.each(["b:1", "https://b:1", "http://b:1/"])("remove finds a member by the peer URL %s", async (url) => {
+  expect(await rstore("member", "remove", url)).toMatchObject({ code: 0 });
+  expect(shapes()).toEqual([["a:voter", "c:voter"]]);
 });
 
 test("invite refuses a token for more than a day", async () => {
