@@ -1,5 +1,12 @@
-import { expect, test } from "vitest";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { runCli } from "../../testing/cli-run.ts";
 import { planRecovery } from "./recover-command.ts";
+
+vi.mock("node:fs/promises", { spy: true });
 
 const survivor = (memberId: string, voters: readonly string[], outgoing?: readonly string[]) => ({
   dataDir: `/disks/${memberId}`,
@@ -25,4 +32,17 @@ test("during a change of members a majority of the former voters is needed, too"
   expect(planRecovery([survivor("a", ["a"], ["a", "b"])]).chosen.memberId).toBe("a");
   const both = [survivor("a", ["a"], ["a", "b"]), survivor("b", ["a"], ["a", "b"])];
   expect(() => planRecovery(both)).toThrow("2 of 2 voters are here");
+});
+
+test("a user who may not read the folder of an interrupted recovery is not told that there is no data", async () => {
+  const parent = mkdtempSync(join(tmpdir(), "rstore-recover-"));
+  onTestFinished(() => rmSync(parent, { recursive: true }));
+  const folder = join(parent, "data");
+  mkdirSync(`${folder}.recovering`);
+  // Root may read a folder of any mode.
+  vi.mocked(readdir).mockRejectedValueOnce(Object.assign(new Error("denied"), { code: "EACCES" }));
+  expect(await runCli(["recover", folder])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`no access to ${folder}.recovering`),
+  });
 });

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readdir, readlink, realpath } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
@@ -131,11 +132,21 @@ function besides(folder: string): string {
 
 async function interruptedAmong(paths: readonly string[]): Promise<InterruptedRecovery | undefined> {
   for (const folder of await Promise.all(paths.map((path) => behindLinks(path)))) {
-    const names = await readdir(besides(folder)).catch(() => []);
-    const asideName = names.find((name) => name.startsWith(REMOVED_PREFIX));
+    const asideName = (await namesIn(besides(folder))).find((name) => name.startsWith(REMOVED_PREFIX));
     if (asideName !== undefined) return { folder, aside: join(besides(folder), asideName) };
   }
   return undefined;
+}
+
+/** Throws a CliError if the folder exists and may not be read, because it may have the only copy of the data. */
+async function namesIn(folder: string): Promise<readonly string[]> {
+  try {
+    return await readdir(folder);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== "EACCES" || !existsSync(folder)) return [];
+    const message = `this user has no access to ${folder}, which an interrupted recovery has left: run the command as root`;
+    throw new CliError(exitCodes.error, message, { cause });
+  }
 }
 
 /** Whether the confirmed plan was carried out in place before. Finishes one that was interrupted at its end. */
