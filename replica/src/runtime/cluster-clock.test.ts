@@ -4,10 +4,11 @@ import { ClusterClock } from "./cluster-clock.ts";
 const electionTimeoutMs = 1000;
 
 function createClock() {
-  const state = { nowMs: 50, appliedMs: 700 };
+  const state = { nowMs: 50, appliedMs: 700, appliedTerm: 1n };
   const time = new ClusterClock({
     clock: { nowMs: () => state.nowMs },
     appliedMs: () => state.appliedMs,
+    appliedTerm: () => state.appliedTerm,
     savedEveryMs: 10_000,
     electionTimeoutMs,
   });
@@ -50,4 +51,12 @@ test("a former leader that counted on its own starts its new term with the appli
   after(electionTimeoutMs + 100);
   time.leads(4n);
   expect(time.nowMs(), "the same term").toBe(3100);
+});
+
+test("the estimate does not include the time without a leader once an entry of the next leader is applied", () => {
+  const { state, time } = createClock();
+  time.follow();
+  state.nowMs += 30_000;
+  state.appliedTerm = 2n;
+  expect(time.estimateMs()).toBe(700);
 });

@@ -4,6 +4,7 @@ interface ClusterClockParts {
   readonly clock: Pick<Clock, "nowMs">;
   /** The cluster time according to the applied entries. */
   readonly appliedMs: () => number;
+  readonly appliedTerm: () => bigint;
   readonly electionTimeoutMs: number;
   /** While there are leases, the log records the time at least this often. */
   readonly savedEveryMs: number;
@@ -19,8 +20,9 @@ export class ClusterClock {
   #timeMs = 0;
   #readAtMs: number;
   #startsAtMs = 0;
-  /** The last applied time, and the moment at which this member saw it. */
+  /** The last applied time and term, and the moment at which this member saw them. */
   #seenMs = -1;
+  #seenTerm = 0n;
   #seenAtMs = 0;
   #term = 0n;
 
@@ -51,8 +53,11 @@ export class ClusterClock {
   /** Called in every turn of the loop. */
   follow(): void {
     const appliedMs = this.#parts.appliedMs();
-    if (appliedMs === this.#seenMs) return;
+    const appliedTerm = this.#parts.appliedTerm();
+    // A new leader continues from the applied time, so its first entries don't change that time.
+    if (appliedMs === this.#seenMs && appliedTerm === this.#seenTerm) return;
     this.#seenMs = appliedMs;
+    this.#seenTerm = appliedTerm;
     this.#seenAtMs = this.#parts.clock.nowMs();
   }
 

@@ -9,6 +9,7 @@ function createExpiry() {
   const state = { nowMs: 0, appliedMs: 0, isLeader: true, due: [] as Due[] };
   const proposed: { operations: readonly WriteOperation[]; end: (ok: boolean) => void }[] = [];
   const time = new ClusterClock({
+    appliedTerm: () => 1n,
     clock: { nowMs: () => state.nowMs },
     appliedMs: () => state.appliedMs,
     savedEveryMs: 10_000,

@@ -77,8 +77,9 @@ export class Member {
     this.#queue = new WriteQueue(limits);
     const { electionTimeoutMs } = parts.config;
     const appliedMs = (): number => this.machine.applier.state.timeMs;
+    const appliedTerm = (): bigint => this.machine.applier.appliedTerm;
     const savedEveryMs = limits.clusterTimeSavedMs;
-    this.time = new ClusterClock({ clock, electionTimeoutMs, appliedMs, savedEveryMs });
+    this.time = new ClusterClock({ clock, electionTimeoutMs, appliedMs, appliedTerm, savedEveryMs });
     this.proposals = new Proposals({
       queue: this.#queue,
       limits,
