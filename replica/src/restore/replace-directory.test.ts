@@ -81,7 +81,7 @@ test("the id of another plan does not delete the data of an interrupted replacem
   const { old, recovered, memberId } = await directoriesForTest();
   const { clusterId } = await recover(old, recovered);
   renameSync(old, join(recovered, `removed-${memberId}`));
-  // As systemd does for StateDirectory.
+  // systemd creates a missing StateDirectory when it starts the service.
   mkdirSync(old);
   await finishReplacement({ old, recovered, memberId: "0123456789abcdef" });
   expect(await inspect(old)).toMatchObject({ clusterId, keys: 1 });

@@ -30,7 +30,8 @@ export async function replaceDirectory(replacement: Replacement): Promise<void> 
   const { old, recovered, memberId } = replacement;
   const aside = REMOVED_PREFIX + memberId;
   await whileLocked(old, async () => {
-    // Others may read their files in the directory through its group. Some file systems have no modes.
+    // The mode stays, because other users may need it to read their own files in the directory. A failure is ignored,
+    // because some file systems have no modes.
     await chmod(recovered, (await stat(old)).mode).catch(() => {});
     try {
       await durableRename(files, old, join(recovered, aside));
@@ -64,8 +65,8 @@ async function isReplaced({ old, memberId }: Replacement): Promise<boolean> {
 }
 
 /**
- * The name of the old directory in the new one, whichever member it belongs to. A new directory without it is only a
- * copy, and is removed if it can be made again.
+ * Returns the name of the folder `removed-…` in the new directory, for any member id. Without such a folder, the new
+ * directory is only a copy, and is removed if it can be made again.
  */
 async function asideOrRemove(replacement: Replacement): Promise<string | undefined> {
   const { recovered } = replacement;

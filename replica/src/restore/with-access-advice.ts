@@ -1,8 +1,8 @@
 import { FatalError } from "../errors.ts";
 
 /**
- * Replaces the error for a missing permission. A replica advises to give the directory to its user, which is wrong for an
- * administrator who has left out `sudo`.
+ * Rewords the error for a missing permission. The usual error advises `chown -R`, which suits a replica that starts, but
+ * not an administrator who has run a restore without `sudo`.
  */
 export function withAccessAdvice(error: unknown): unknown {
   const cause = error instanceof FatalError && error.reason === "directoryUnusable" ? error.cause : error;

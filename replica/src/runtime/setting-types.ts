@@ -43,7 +43,7 @@ export const address = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, "give host:port, such as 0.0.0.0:4001")
   .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
-/** The union reports the message of the URL for a text, and its own for other values. */
+/** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
 const urlOrEmpty = (protocol: RegExp, error: string) =>
   z.union([z.literal(""), z.url({ protocol, error })], error);
 export const url = urlOrEmpty(/^http$/, "give an http URL, also with TLS, such as http://a.example:4101");

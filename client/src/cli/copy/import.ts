@@ -46,7 +46,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
-  // The error reaches `readInto`, which may not listen yet.
+  // `readInto` may not listen for errors yet, and an error without a listener would end the process.
   const stopReading = (): void => void source.stream.on("error", () => {}).destroy(new Error("stopped"));
   let endedBy: NodeJS.Signals | undefined;
   const releaseSignals = takeSignals(
