@@ -1,9 +1,10 @@
 import { execFile, execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { PassThrough } from "node:stream";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import type { Command } from "commander";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type CliIo, CommandContext, type GlobalOptions } from "./context.ts";
 
 let authority: TestAuthority;
@@ -74,4 +75,22 @@ test.each(["utf8", "utf16le"] as const)(
 test("a token file with other text is named in the error", async () => {
   writeFileSync(join(folder, "token"), "first\nsecond\n");
   await expect(tokenOf(contextWith({ tokenFile: "token" }))).rejects.toThrow("token must contain one token");
+});
+
+test("the wait for an answer is counted from the first call of the store", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stderr = Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY: true });
+  const command = { optsWithGlobals: () => ({}) } as unknown as Command;
+  const context = new CommandContext({ stderr, env: {} } as Partial<CliIo> as CliIo, command);
+  const firstCall = Promise.withResolvers<void>();
+  const work = async (): Promise<void> => {
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(stderr.read()).toBeNull();
+    firstCall.resolve();
+    await vi.advanceTimersByTimeAsync(1_000);
+  };
+  const endpoints = ["http://127.0.0.1:1"];
+  await context.withClient(work, { endpoints, timeoutMs: 5_000, firstCall: firstCall.promise });
+  expect(stderr.read()).toBe("rstore: no answer yet from http://127.0.0.1:1, trying for 5 s\n");
 });

@@ -178,8 +178,8 @@ export class CommandContext {
       /** Also uses members that the endpoints name. */
       discover = false,
       withoutUser = false,
-      /** False while the work has not called the store, for example because it waits for its input. */
-      hasAsked = (): boolean => true,
+      /** Resolves when the work first calls the store. It may wait for its input before that. */
+      firstCall = Promise.resolve(),
     } = {},
   ): Promise<T> {
     if (endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
@@ -188,11 +188,15 @@ export class CommandContext {
     const { Client } = await import("../client.ts");
     const options = { endpoints, timeoutMs, discover: discover || isLong, exactlyOnce: isLong };
     const client = new Client({ ...options, ...identity });
-    const timer = setTimeout(() => {
+    const reportSilence = (): void => {
       // Every response of a working cluster contains the leader.
-      if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined || !hasAsked()) return;
+      if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined) return;
       this.progress(`rstore: no answer yet from ${endpoints.join(", ")}, trying for ${timeoutMs / 1_000} s`);
-    }, silentReplicaMs);
+    };
+    let timer: NodeJS.Timeout | undefined;
+    void firstCall.then(() => {
+      timer = setTimeout(reportSilence, silentReplicaMs);
+    });
     try {
       return await call(client);
     } finally {

@@ -61,10 +61,10 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     },
     ["SIGINT", "SIGTERM", "SIGHUP"],
   );
-  let hasAsked = false;
+  const firstPut = Promise.withResolvers<void>();
   const run = async (client: Client | undefined): Promise<boolean> => {
     const window = new PutWindow((item) => {
-      hasAsked = true;
+      firstPut.resolve();
       const done = put(client, item, options, counts, context);
       // The next line of a pipe may never come.
       done.catch(stopReading);
@@ -84,7 +84,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   try {
     const isWhole = dryRun
       ? await run(undefined)
-      : await context.withClient(run, { isLong: true, hasAsked: () => hasAsked });
+      : await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
     if (isWhole) return;
   } finally {
