@@ -185,9 +185,18 @@ function isUrl({ members }: MemberList, text: string): boolean {
   return /:\d+\/?$/.test(text) && !members.some(({ name }) => name === text);
 }
 
+/** The only member with this address, however the argument and the list spell its URL. */
+function memberAt(list: MemberList, text: string): Member | undefined {
+  if (!isUrl(list, text) || normalUrl(text) === "") return undefined;
+  const url = normalUrl(asHttp(text));
+  const found = list.members.filter(({ peerUrl, clientUrl }) =>
+    [peerUrl, clientUrl].map(normalUrl).includes(url),
+  );
+  return found.length === 1 ? found[0] : undefined;
+}
+
 function memberFrom(list: MemberList, text: string): Member {
-  const url = isUrl(list, text) ? normalUrl(text) : "";
-  const member = findMember(list, text) ?? (url === "" ? undefined : findMember(list, asHttp(url)));
+  const member = findMember(list, text) ?? memberAt(list, text);
   if (member !== undefined) return member;
   const known = list.members
     .map(({ id, name, peerUrl }) => `${idText(id)} (${name}) at ${peerUrl}`)

@@ -235,6 +235,12 @@ test.each(["b:1", "https://b:1", "http://b:1/"])("remove finds a member by the p
   expect(shapes()).toEqual([["a:voter", "c:voter"]]);
 });
 
+test("remove finds a member whose peer URL is listed with a final slash", async () => {
+  members[1] = voter(2n, "b", "http://b:1/");
+  expect(await rstore("member", "remove", "b:1")).toMatchObject({ code: 0 });
+  expect(shapes()).toEqual([["a:voter", "c:voter"]]);
+});
+
 test("invite refuses a token for more than a day", async () => {
   const refused = await rstore("member", "invite", "--ttl", "2d");
   expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining("at most 1d") });
