@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { existsSync, lstatSync, renameSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
 import { encodeMemberRecords } from "@rstore/replica/internal/apply/member-records";
@@ -86,4 +86,15 @@ test("the command that confirms a plan quotes a folder for the shell", async () 
   await oneOfThree(folder);
   const { stdout } = await rstore(undefined, ["recover", folder, "--in-place"]);
   expect(stdout).toContain(`$ rstore recover '${folder}' --in-place --confirm`);
+});
+
+test("an interrupted recovery is named, even if the old data can't be read", async () => {
+  const folder = join(scratchDirectory("recover"), "data");
+  mkdirSync(join(`${folder}.recovering`, "removed-0123456789abcdef"), { recursive: true });
+  expect(await rstore(undefined, ["recover", folder])).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(
+      /was interrupted, and the data is in .*--confirm PLAN.*has no data of a replica/,
+    ),
+  });
 });

@@ -65,12 +65,7 @@ export async function recoverCluster(
     if (flags.ifNeeded !== true) throw new CliError(exitCodes.notApplied, message);
     return context.print({ recovered: false }, () => message);
   }
-  if (interrupted !== undefined) {
-    const { folder, aside } = interrupted;
-    const planId = recoveryPlanId(await inspect(io, aside));
-    const message = `the recovery of ${folder} was interrupted, and the data is in ${besides(folder)}: finish it with \`rstore recover ${shellWord(folder)} --in-place --confirm ${planId}\``;
-    throw new CliError(exitCodes.error, message);
-  }
+  if (interrupted !== undefined) throw await interruptionError(io, interrupted);
   const survivors: SurvivorReport[] = [];
   for (const folder of folders) survivors.push(await inspect(io, resolve(io.cwd, folder)));
   const plan = planRecovery(survivors);
@@ -109,6 +104,16 @@ export async function recoverCluster(
       OTHERS_ADVICE,
     ].join("\n"),
   );
+}
+
+async function interruptionError(io: CliIo, { folder, aside }: InterruptedRecovery): Promise<CliError> {
+  const advice = (planId: string): string =>
+    `the recovery of ${folder} was interrupted, and the data is in ${besides(folder)}: finish it with \`rstore recover ${shellWord(folder)} --in-place --confirm ${planId}\``;
+  const message = await inspect(io, aside).then(
+    (survivor) => advice(recoveryPlanId(survivor)),
+    (error: Error) => `${advice("PLAN")}. The plan's id can't be read: ${error.message}`,
+  );
+  return new CliError(exitCodes.error, message);
 }
 
 function inspect(io: CliIo, folder: string): Promise<SurvivorReport> {
