@@ -19,7 +19,7 @@ export interface ScrapeCostOptions {
  */
 export async function measureScrapes(options: ScrapeCostOptions): Promise<Row[]> {
   return withCluster(options.replicas, { settings: { logLevel: "warn" } }, async (cluster) => {
-    const client = cluster.client();
+    const client = cluster.client({ timeoutMs: 60_000 });
     await Promise.all(Array.from({ length: 2_000 }, (_, at) => client.put(`bench/${at}`, "value")));
     const leader = await cluster.leader();
     const rows: Row[] = [];
