@@ -60,12 +60,10 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
   expect(await rstoreJson(undefined, inPlace)).toMatchObject({ keys: 1 });
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
   renameSync(folder, `${folder}.recovering`);
-  expect(await rstore(undefined, ["recover", link])).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining(
-      `the data is in ${folder}.recovering: finish it with \`rstore recover ${folder} --in-place --confirm ${plan}\``,
-    ),
-  });
+  const { code, stderr } = await rstore(undefined, ["recover", link]);
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`the data is in ${folder}.recovering`)]);
+  // Under npm, the printed command begins with `npx`.
+  expect(stderr).toContain(`rstore recover ${folder} --in-place --confirm ${plan}\``);
   expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: true });
   expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
 });
