@@ -1,7 +1,9 @@
 import { realpathSync } from "node:fs";
 import { devNull, tmpdir } from "node:os";
+import { resolve } from "node:path";
 import type { TestUserConfig } from "vitest/config";
 import { NameFilterCheck } from "./name-filter.ts";
+import { missingOwnPackages } from "./own-packages.ts";
 import { ResultsFile } from "./results-file.ts";
 
 /** The reporters of a run that writes its results to this file. */
@@ -66,6 +68,8 @@ export function prepareTests(): void {
         'or npx. If npm is set to run no install scripts, also run "npm rebuild node --ignore-scripts=false".',
     );
   }
+  const missing = missingOwnPackages(resolve(import.meta.dirname, "../.."));
+  if (missing !== undefined) throw new Error(missing);
   for (const [name, value] of Object.entries(process.env)) {
     if (isPassedToTests(name)) checkNumber(name, value);
     else delete process.env[name];

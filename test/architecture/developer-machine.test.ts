@@ -3,6 +3,7 @@ import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
+import { missingOwnPackages } from "@rstore/proto/testing/own-packages";
 import { isPassedToTests, prepareTests } from "@rstore/proto/testing/prepare-tests";
 import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -59,6 +60,16 @@ it("tests get the real path of a temporary folder that is a symbolic link, as on
   vi.stubEnv("TMPDIR", join(folder, "link"));
   prepareTests();
   expect(tmpdir()).toBe(folder);
+});
+
+it("a worktree without packages of its own is refused, since it would run the code of another checkout", () => {
+  const worktree = scratchDirectory("worktree");
+  onTestFinished(() => removeScratch(worktree));
+  mkdirSync(join(worktree, "proto"));
+  expect(missingOwnPackages(worktree)).toContain('run "npm ci"');
+  symlinkSync(join(repositoryRoot, "node_modules"), join(worktree, "node_modules"));
+  expect(missingOwnPackages(worktree)).toContain('run "npm ci"');
+  expect(missingOwnPackages(repositoryRoot)).toBeUndefined();
 });
 
 it("a run fails if -t selects no test", () => {

@@ -410,6 +410,7 @@ export const folders: readonly Folder[] = [
       "operator/src/platform/process",
       "operator/testing",
       "proto/src",
+      "proto/testing/own-packages.ts",
       "proto/testing/seeded-random.ts",
       "proto/testing/skips.ts",
       "proto/testing/test-authority.ts",

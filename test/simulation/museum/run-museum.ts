@@ -1,4 +1,5 @@
 /** `npm run museum` removes one guard after another and checks that the simulator detects it. */
+import "../../scripts/require-own-packages.ts";
 import { readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
