@@ -1,10 +1,22 @@
+import "../scripts/require-own-packages.ts";
+import { spawnSync } from "node:child_process";
 import { Command, Option } from "commander";
+import { typedPath, typedProgram } from "../scripts/typed-path.ts";
 import { measureCommandLine } from "./command-line.ts";
 import { type CompareOptions, compareWithEtcd } from "./compare/compare.ts";
 import { measureFailover } from "./failover.ts";
 import { measureFleet } from "./fleet/measure-fleet.ts";
 import { measureLeased } from "./leased.ts";
 import { measureObserved } from "./observed.ts";
+import {
+  count,
+  countOrZero,
+  listOf,
+  refuseUnusedOptions,
+  seconds,
+  secondsOrZero,
+  workload,
+} from "./options.ts";
 import { measurePauses, type PauseFault, pauseFaults } from "./pauses/measure-pauses.ts";
 import { median } from "./percentiles.ts";
 import { type OutputFormat, print, type Report, type Row } from "./report.ts";
@@ -30,14 +42,11 @@ const scrapeLimitMs = 5;
 const observedLeast = 0.97;
 const watchedLeast = 0.95;
 
-const number = (text: string): number => Number(text);
-const numbers = (text: string): number[] => text.split(",").map(Number);
-
 interface Flags {
   readonly output: OutputFormat;
   readonly smoke?: boolean;
   readonly callers: readonly number[];
-  readonly workloads: string;
+  readonly workloads: readonly Workload[];
   readonly replicas: number;
   readonly clients: number;
   readonly seconds: number;
@@ -48,7 +57,7 @@ interface Flags {
   readonly compare?: "etcd";
   readonly etcd: string;
   readonly etcdBenchmark?: string;
-  /** The program and its subcommands have this option, and the program's value hides theirs. */
+  /** Only the program has this option: its value would hide that of a command. */
   readonly rounds?: number;
 }
 
@@ -56,25 +65,34 @@ const program = new Command("bench")
   .description("Measures a cluster of replicas on this machine through @rstore/client.")
   .addOption(new Option("-o, --output <format>").choices(["table", "json"]).default("table"))
   .option("--smoke", "everything once, quickly: only whether it works, and the limits that hold for any size")
-  .option("--callers <list>", "calls under way at one time", numbers, [1, 50, 1_000])
-  .option("--workloads <list>", workloads.join(","), workloads.join(","))
-  .option("--replicas <n>", "of the cluster", number, 3)
-  .option("--clients <n>", "client objects that share the callers", number, 1)
-  .option("--seconds <n>", "of each measurement", number, 5)
-  .option("--warm-up <n>", "seconds before each measurement", number, 1)
-  .option("--value-bytes <n>", "of each value", number, 256)
+  .option("--callers <list>", "calls under way at one time", listOf(count), [1, 50, 1_000])
+  .option("--workloads <list>", "what is measured", listOf(workload), [...workloads])
+  .option("--replicas <n>", "of the cluster", count, 3)
+  .option("--clients <n>", "client objects that share the callers", count, 1)
+  .option("--seconds <n>", "of each measurement", seconds, 5)
+  .option("--warm-up <n>", "seconds before each measurement", secondsOrZero, 1)
+  .option("--value-bytes <n>", "of each value", countOrZero, 256)
   .addOption(
     new Option("--key-order <order>", "of one call after another").choices(keyOrders).default("random"),
   )
-  .option("--profile <directory>", "every replica leaves a CPU profile there")
+  .option("--profile <directory>", "every replica leaves a CPU profile there", typedPath)
   .addOption(
     new Option("--compare <store>", "the same work for another store too, in turns; needs h2load").choices([
       "etcd",
     ]),
   )
-  .option("--etcd <path>", "the program, for --compare etcd", "etcd")
-  .option("--etcd-benchmark <path>", "etcd's own benchmark program, for --compare etcd: runs it as well")
-  .option("--rounds <n>", "of --compare (3), secured (3), observed (6) and pauses (10)", number)
+  .option("--etcd <path>", "the program, for --compare etcd", typedProgram, "etcd")
+  .option(
+    "--etcd-benchmark <path>",
+    "etcd's own benchmark program, for --compare etcd: runs it as well",
+    typedProgram,
+  )
+  .option(
+    "--rounds <n>",
+    "of --compare, secured and scans (3), observed and watches (6), pauses (10), commands (20)",
+    count,
+  )
+  .hook("preSubcommand", refuseUnusedOptions)
   .action(async (flags: Flags) => {
     if (flags.smoke === true) await smoke(flags.output);
     else if (flags.compare !== undefined) await compare(flags);
@@ -84,7 +102,7 @@ const program = new Command("bench")
 program
   .command("failover")
   .description("kills the leader again and again: time to the first acknowledged write")
-  .option("--kills <n>", "", number, 10)
+  .option("--kills <n>", "", count, 10)
   .action(async ({ kills }: { kills: number }) => {
     await failover(kills, outputFormat());
   });
@@ -92,7 +110,7 @@ program
 program
   .command("pauses")
   .description("a host falls silent, again and again: how long writers wait; needs root")
-  .option("--members <n>", "of the cluster", number, 3)
+  .option("--members <n>", "of the cluster", count, 3)
   .addOption(
     new Option("--fault <kind>", "what happens").choices(Object.keys(pauseFaults)).default("leader-cut"),
   )
@@ -104,20 +122,19 @@ program
 program
   .command("start")
   .description("start-up time and anonymous memory with many small keys")
-  .option("--keys <n>", "", number, 10_000_000)
+  .option("--keys <n>", "", count, 10_000_000)
   .action(async ({ keys }: { keys: number }) => startUp(keys, outputFormat()));
 
 program
   .command("commands")
   .description("time of the command line's commands, against a Node.js that does nothing")
-  .option("--rounds <n>", "in which each runs once", number, 20)
-  .action(async ({ rounds }: { rounds: number }) => commandLine(rounds, outputFormat()));
+  .action(async () => commandLine(program.opts<Flags>().rounds ?? 20, outputFormat()));
 
 program
   .command("scrape")
   .description("what a scrape of /metrics costs a leader")
-  .option("--scrapes <n>", "", number, 100)
-  .option("--members <n>", "of the cluster", number, 7)
+  .option("--scrapes <n>", "", count, 100)
+  .option("--members <n>", "of the cluster", count, 7)
   .action(async ({ scrapes, members }: { scrapes: number; members: number }) => {
     const rows = await measureScrapes({ replicas: members, scrapes, onRow });
     printed({ title: `${members} replicas: a scrape`, rows }, outputFormat());
@@ -130,8 +147,8 @@ program
 program
   .command("observed")
   .description("throughput with metrics scraped each second and consoles open, against neither")
-  .option("--workload <name>", workloads.join(","), "put")
-  .option("--calls <n>", "under way at one time", number, 200)
+  .addOption(new Option("--workload <name>").choices(workloads).default("put"))
+  .option("--calls <n>", "under way at one time", count, 200)
   .action(async ({ workload, calls }: { workload: Workload; calls: number }) => {
     const options = throughputOptions(program.opts<Flags>());
     const rows = await measureObserved({
@@ -162,9 +179,9 @@ program
 program
   .command("watches")
   .description("throughput of puts with many watches that none of them matches, against none")
-  .option("--watches <n>", "of each replica", number, 10_000)
-  .option("--streams <n>", "of each replica, which share its watches", number, 10)
-  .option("--calls <n>", "under way at one time", number, 200)
+  .option("--watches <n>", "of each replica", count, 10_000)
+  .option("--streams <n>", "of each replica, which share its watches", count, 10)
+  .option("--calls <n>", "under way at one time", count, 200)
   .action(async ({ watches, streams, calls }: { watches: number; streams: number; calls: number }) => {
     const options = throughputOptions(program.opts<Flags>());
     const rounds = program.opts<Flags>().rounds ?? 6;
@@ -180,10 +197,10 @@ program
 program
   .command("leases")
   .description("point reads, memory and start-up with many leases that are kept alive, and many watches")
-  .option("--leases <n>", "with a key each", number, 100_000)
-  .option("--ttl <seconds>", "of each lease", number, 60)
-  .option("--watches <n>", "of each replica", number, 10_000)
-  .option("--calls <n>", "under way at one time", number, 50)
+  .option("--leases <n>", "with a key each", count, 100_000)
+  .option("--ttl <seconds>", "of each lease", seconds, 60)
+  .option("--watches <n>", "of each replica", countOrZero, 10_000)
+  .option("--calls <n>", "under way at one time", count, 50)
   .action(async (flags: { leases: number; ttl: number; watches: number; calls: number }) => {
     const { leases, watches, calls: callers } = flags;
     const options = throughputOptions(program.opts<Flags>());
@@ -199,8 +216,8 @@ program
 program
   .command("scans")
   .description("point reads while every key of the store is read, again and again, against reads alone")
-  .option("--keys <n>", "of the store", number, 1_000_000)
-  .option("--calls <n>", "under way at one time", number, 50)
+  .option("--keys <n>", "of the store", count, 1_000_000)
+  .option("--calls <n>", "under way at one time", count, 50)
   .action(async ({ keys, calls }: { keys: number; calls: number }) => {
     const options = throughputOptions(program.opts<Flags>());
     const rounds = program.opts<Flags>().rounds ?? 3;
@@ -216,9 +233,9 @@ program
   .description(
     "an operator that looks after many healthy stores: requests, processor, memory, time to follow an edit",
   )
-  .option("--stores <n>", "of three replicas each, which are played", number, 500)
-  .option("--at-rest <seconds>", "for which requests are counted", number, 120)
-  .option("--edits <n>", "of one store after another", number, 50)
+  .option("--stores <n>", "of three replicas each, which are played", count, 500)
+  .option("--at-rest <seconds>", "for which requests are counted", seconds, 120)
+  .option("--edits <n>", "of one store after another", count, 50)
   .addHelpText("after", "\nNeeds KUBEBUILDER_ASSETS, a folder with kube-apiserver, etcd and kubectl.")
   .action(async (options: { stores: number; atRest: number; edits: number }) => {
     const rows = await measureFleet({ ...options, onProgress: progress });
@@ -232,7 +249,7 @@ function outputFormat(): OutputFormat {
 
 function throughputOptions(flags: Flags): ThroughputOptions {
   return {
-    workloads: flags.workloads.split(",") as Workload[],
+    workloads: flags.workloads,
     callers: flags.callers,
     replicas: flags.replicas,
     clients: flags.clients,
@@ -263,6 +280,10 @@ async function throughput(options: ThroughputOptions, format: OutputFormat): Pro
 async function compare(flags: Flags): Promise<void> {
   const callers = program.getOptionValueSource("callers") === "default" ? [1, 1_000] : flags.callers;
   const { etcd, etcdBenchmark, rounds = 3, output } = flags;
+  requireProgram(etcd, "`.ci/etcd-programs FOLDER` builds it, and --etcd names it");
+  requireProgram("h2load", "apt-get install nghttp2-client");
+  if (etcdBenchmark !== undefined)
+    requireProgram(etcdBenchmark, "it is tools/benchmark in the sources of etcd");
   const options: CompareOptions = {
     ...throughputOptions(flags),
     callers,
@@ -281,6 +302,11 @@ async function compare(flags: Flags): Promise<void> {
   );
   if (benchmark.length > 0) printed({ title: "etcd's own benchmark program", rows: benchmark }, output);
   printed({ title: "processes", rows: processes }, output);
+}
+
+function requireProgram(path: string, advice: string): void {
+  const { error } = spawnSync(path, ["--help"], { stdio: "ignore" });
+  if (error !== undefined) program.error(`error: can't run ${path} (${advice}): ${error.message}`);
 }
 
 async function failover(kills: number, format: OutputFormat): Promise<number> {

@@ -1,10 +1,12 @@
 /** npm run etcd-compare -w @rstore/test -- [options]: the same calls to an etcd and to rstore, answers compared. */
+import "./require-own-packages.ts";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { describeFinding } from "../etcd/describe-difference.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
 import { type Subject, subjects } from "../etcd/generate-calls.ts";
 import { runComparison } from "../etcd/run-comparison.ts";
 import { bootEtcd, bootRstore } from "../etcd/servers.ts";
+import { typedProgram } from "./typed-path.ts";
 
 interface Flags {
   readonly seed: number;
@@ -29,7 +31,7 @@ const { seed, calls, replicas, about, etcd, against } = new Command("etcd-compar
   .addOption(
     new Option("--about <subjects...>", "what the calls are about").choices(subjects).default(subjects),
   )
-  .option("--etcd <path>", "the program; by default it is looked for")
+  .option("--etcd <path>", "the program; by default it is looked for", typedProgram)
   .addOption(
     new Option("--against <program>", "what etcd is compared with")
       .choices(["rstore", "etcd"])

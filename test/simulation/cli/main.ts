@@ -1,7 +1,9 @@
+import "../../scripts/require-own-packages.ts";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { typedPath } from "../../scripts/typed-path.ts";
 import { runPlan } from "../run.ts";
 import type { Surroundings } from "./carry-out.ts";
 import { createProgress } from "./progress.ts";
@@ -39,8 +41,7 @@ const surroundings: Surroundings = {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
   },
-  // npm starts scripts in the package's folder. INIT_CWD is the user's folder.
-  resolvePath: (path) => resolve(process.env.INIT_CWD ?? process.cwd(), path),
+  resolvePath: typedPath,
   regressions: () =>
     readdirSync(folder("regressions"))
       .filter((name) => name.endsWith(".json"))
