@@ -1,6 +1,7 @@
 import type { Revision } from "../mvcc/history.ts";
 import { StepMeter } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
+import { storageRefusal } from "./lifecycle-errors.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { revisionRefusalError } from "./long-reads.ts";
 import { type HistoryCursor, ReplicaError } from "./replica-api.ts";
@@ -47,6 +48,14 @@ export class HistoryReader implements HistoryCursor {
 
   step(visit: (main: number, sub: number, record: Uint8Array) => void): boolean {
     this.#refuse();
+    try {
+      return this.#visitStep(visit);
+    } catch (error) {
+      throw storageRefusal(error);
+    }
+  }
+
+  #visitStep(visit: (main: number, sub: number, record: Uint8Array) => void): boolean {
     const { backupStepMaxKeys: maxRecords, backupStepMaxBytes: maxBytes } = this.#parts.limits;
     const meter = new StepMeter({ maxRecords, maxBytes });
     const through = Number(this.revision);

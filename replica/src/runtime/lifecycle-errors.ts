@@ -15,6 +15,7 @@ export function storageRefusal(error: unknown): unknown {
     notRemoved: "invalid-argument",
     noSpace: "no-space",
     badSnapshot: "internal",
+    closed: "shutting-down",
   } as const;
   return new ReplicaError(reasons[error.code], error.message, { cause: error });
 }

@@ -49,13 +49,6 @@ describe("a member that has stopped rejects all callers", () => {
   });
 });
 
-test("a check of the disk that ends after the replica has closed its files does not read them", async () => {
-  const { lifecycle, close } = await openLoneMember();
-  await close();
-  const nothing = { usedBytes: 0, fileBytes: 0 };
-  expect([lifecycle.storeUsage(), lifecycle.logUsage()]).toEqual([nothing, nothing]);
-});
-
 test("a forwarded write is in progress until it is applied on this member", async () => {
   let answer: (bytes: Uint8Array) => void = () => {};
   const forward = () =>

@@ -12,6 +12,7 @@ import type { DiskRefusals } from "./disk-refusals.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { HistoryReader } from "./history-reader.ts";
 import type { Lifecycle } from "./lifecycle.ts";
+import { storageRefusal } from "./lifecycle-errors.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { LocalLeases } from "./local-leases.ts";
 import { LongReads, revisionRefusalError } from "./long-reads.ts";
@@ -209,7 +210,7 @@ export class Replica implements ReplicaApi, StateReads {
   }
 
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer> {
-    return this.#longReads.range(this.#lifecycle.expectMember().machine, request, options);
+    return this.#longReads.range(this.#lifecycle.expectMember().machine, request, options).catch(refuse);
   }
 
   watch<Note = never>(request: WatchRequest): WatchStream<Note> {
@@ -263,7 +264,7 @@ export class Replica implements ReplicaApi, StateReads {
   }
 
   hash(revision: bigint | undefined, options: CallOptions): Promise<HashAnswer> {
-    return this.#longReads.hash(this.#lifecycle.expectMember().machine, revision, options);
+    return this.#longReads.hash(this.#lifecycle.expectMember().machine, revision, options).catch(refuse);
   }
 
   historyRemoved(options: CallOptions): Promise<void> {
@@ -295,4 +296,8 @@ export class Replica implements ReplicaApi, StateReads {
   reset(clusterId: bigint, memberId: MemberId, removedIndex: bigint): Promise<{ memberId: MemberId }> {
     return this.#lifecycle.reset(clusterId, memberId, removedIndex);
   }
+}
+
+function refuse(error: unknown): never {
+  throw storageRefusal(error);
 }

@@ -155,7 +155,7 @@ export class LocalDirectory implements DataDirectory {
   }
 
   giveUpStore(why: string): void {
-    this.#parts.store.environment.options.damaged(why);
+    this.#parts.store.environment.damaged(why);
   }
 
   moveLog(): Promise<boolean> {

@@ -4,7 +4,7 @@ import { measureSpace } from "./disk-space.ts";
 import { type GuardOptions, guardWrite } from "./guard-write.ts";
 import { FULL_DISK_ADVICE, isDamage, isFull } from "./io-error.ts";
 import type { EngineTable, EngineView, Machine, TableEngine } from "./machine.types.ts";
-import type { StorageUsage } from "./types.ts";
+import { StorageError, type StorageUsage } from "./types.ts";
 
 /** LMDB's limit for pages of 4 KiB. The empty key is refused, too. */
 export const keyMaxBytes = 1978;
@@ -36,6 +36,7 @@ export class Environment {
   readonly #engine: TableEngine;
   #committing: Promise<void> | undefined;
   #unsettled = false;
+  #isClosed = false;
   #users = 0;
   #idle: (() => void) | undefined;
 
@@ -47,6 +48,16 @@ export class Environment {
 
   table(name: string): EngineTable {
     return this.#engine.table(name);
+  }
+
+  /**
+   * Reports damage and returns its error. A read of several steps may outlast `close`. Its failure says nothing about the
+   * file, which must not be marked as damaged.
+   */
+  damaged(what: string, cause?: unknown): FatalError | StorageError {
+    if (!this.#isClosed) return this.options.damaged(what, cause);
+    const message = "the replica has closed its data, because it stops or is reset: use another one";
+    return new StorageError("closed", message, { cause });
   }
 
   /**
@@ -134,6 +145,7 @@ export class Environment {
         this.#idle = resolve;
       });
     }
+    this.#isClosed = true;
     await this.#engine.close();
   }
 }

@@ -160,8 +160,8 @@ export class StoreBackend implements DurableStore {
     throw this.#damaged(`a record of ${table} does not match its checksum`);
   }
 
-  #damaged(what: string, cause?: unknown): FatalError {
-    return cause instanceof FatalError ? cause : this.#environment.options.damaged(what, cause);
+  #damaged(what: string, cause?: unknown): Error {
+    return cause instanceof FatalError ? cause : this.#environment.damaged(what, cause);
   }
 }
 

@@ -167,7 +167,8 @@ export type StorageErrorCode =
   | "wrongCluster"
   | "wrongMember"
   | "alreadyInitialized"
-  | "notRemoved";
+  | "notRemoved"
+  | "closed";
 
 /** An error that the caller can handle. The process continues. An error that ends it is a FatalError. */
 export class StorageError extends Error {
