@@ -74,6 +74,10 @@ describe("reading and writing", () => {
     ]);
   });
 
+  it.each([0, 5000])("does not find a key of %i bytes, and reports no damage", (length) => {
+    expect(directory.store.get("cur", Buffer.alloc(length))).toBeUndefined();
+  });
+
   it("refuses an invalid key before LMDB receives any write of the batch", async () => {
     const { store } = directory;
     const bad = (key: Uint8Array) => () =>

@@ -61,6 +61,8 @@ export class StoreBackend implements DurableStore {
   }
 
   get(table: Table, key: Uint8Array): Buffer | undefined {
+    // LMDB throws for such a key, which would count as damage.
+    if (key.byteLength === 0 || key.byteLength > keyMaxBytes) return undefined;
     let record: Buffer | undefined;
     try {
       record = this.#environment.table(table).get(key);
