@@ -32,3 +32,24 @@ export class FatalError extends Error {
     return exitCodes[this.reason];
   }
 }
+
+interface FatalFields {
+  readonly reason: FatalReason;
+  readonly exitCode: number;
+  readonly message: string;
+  /** Only for a bug, whose stack is needed to find it. */
+  readonly err: unknown;
+}
+
+/** The fields of the last log line of a process that this error ends. */
+export function fatalFields(error: unknown): FatalFields {
+  const isFatal = error instanceof FatalError;
+  const reason = isFatal ? error.reason : "internal";
+  const original = isFatal ? (error.cause ?? error) : error;
+  return {
+    reason,
+    exitCode: exitCodes[reason],
+    message: error instanceof Error ? error.message : String(error),
+    err: reason === "internal" ? original : undefined,
+  };
+}

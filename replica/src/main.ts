@@ -1,7 +1,7 @@
 import "./stop-signals.ts";
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
 import { Command, Option } from "commander";
-import { exitCodes, FatalError } from "./errors.ts";
+import { exitCodes, FatalError, fatalFields } from "./errors.ts";
 import type { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
 import {
@@ -75,8 +75,8 @@ async function main(): Promise<void> {
 
 /** Works on data directories for `rstore restore` and `rstore recover`. */
 async function runTool(command: Command, config: ReplicaConfig): Promise<void> {
-  const { tools } = await import("./restore/tools.ts");
-  const tool = tools[command.args.join(" ")];
+  const { toolNamed } = await import("./restore/tools.ts");
+  const tool = toolNamed(command.args.join(" "));
   if (tool === undefined) command.error(`error: unknown argument "${command.args.join(" ")}"`);
   const result = await tool(config, process.stdin, (error) => {
     console.error(`rstore-replica: ${error.message}`);
@@ -118,15 +118,9 @@ async function run(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
 
 /** Ends the process with the exit code for the error. Nothing is retried in the same process. */
 function end(error: unknown, log: ReplicaEvents): never {
-  const fatal = error instanceof FatalError ? error : undefined;
-  const exitCode = fatal?.exitCode ?? exitCodes.internal;
-  log.record("replica.fatal", {
-    reason: fatal?.reason ?? "internal",
-    exitCode,
-    message: error instanceof Error ? error.message : String(error),
-    err: fatal === undefined ? error : undefined,
-  });
-  process.exit(exitCode);
+  const fields = fatalFields(error);
+  log.record("replica.fatal", fields);
+  process.exit(fields.exitCode);
 }
 
 avoidFastCalls();

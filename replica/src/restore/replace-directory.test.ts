@@ -19,7 +19,7 @@ import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts"
 import { systemFiles } from "../storage/system/system-files.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
-import { tools } from "./tools.ts";
+import { toolNamed } from "./tools.ts";
 
 const failed = (error: Error): never => {
   throw error;
@@ -42,7 +42,7 @@ async function directoriesForTest() {
 const run = (name: string, dataDir: string, input: object): Promise<unknown> => {
   const advertise = { peerAdvertise: "http://a:4101", clientAdvertise: "http://a:4001" };
   const config = { dataDir, name: "a", ...advertise } as ReplicaConfig;
-  return tools[name]!(config, Readable.from([Buffer.from(JSON.stringify(input))]), failed);
+  return toolNamed(name)!(config, Readable.from([Buffer.from(JSON.stringify(input))]), failed);
 };
 
 const inspect = (dataDir: string) => run("inspect", dataDir, {}) as Promise<SurvivorReport>;

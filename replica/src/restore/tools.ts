@@ -1,5 +1,6 @@
 import type { RecoverRequest, ReplacedRequest, ReplacedResult } from "@rstore/proto/backup/restore-stream";
-import type { FatalError } from "../errors.ts";
+import { noAccessTo } from "@rstore/proto/words/no-access";
+import { FatalError } from "../errors.ts";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { clusterToJoin } from "./cluster-to-join.ts";
 import { recover } from "./recover.ts";
@@ -7,7 +8,6 @@ import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { restore } from "./restore.ts";
 import { belongsToMember } from "./restore-mark.ts";
 import { Survivor } from "./survivor.ts";
-import { withAccessAdvice } from "./with-access-advice.ts";
 
 type Tool = (
   config: ReplicaConfig,
@@ -15,7 +15,7 @@ type Tool = (
   failed: (error: FatalError) => void,
 ) => Promise<unknown>;
 
-const jobs: Readonly<Record<string, Tool>> = {
+const tools: Readonly<Record<string, Tool>> = {
   restore,
   async recover(config, input, failed) {
     const request = await readJson<RecoverRequest>(input);
@@ -39,13 +39,22 @@ const jobs: Readonly<Record<string, Tool>> = {
   },
 };
 
-/** Jobs on data directories that no replica uses. Each reads standard input and returns JSON. */
-export const tools: Readonly<Record<string, Tool>> = Object.fromEntries(
-  Object.entries(jobs).map(([name, job]): [string, Tool] => [
-    name,
-    (...given) => job(...given).catch((error: unknown) => Promise.reject(withAccessAdvice(error))),
-  ]),
-);
+/** Returns a job on data directories that no replica uses. Each reads standard input and returns JSON. */
+export function toolNamed(name: string): Tool | undefined {
+  const tool = tools[name];
+  return tool && ((...given) => tool(...given).catch(throwWithAccessAdvice));
+}
+
+/**
+ * The usual error for a missing permission advises `chown -R`. That suits a replica that starts, but not an administrator
+ * who has run a restore without `sudo`.
+ */
+function throwWithAccessAdvice(error: unknown): never {
+  const cause = error instanceof FatalError && error.reason === "directoryUnusable" ? error.cause : error;
+  const { code, path } = (cause ?? {}) as NodeJS.ErrnoException;
+  if (code !== "EACCES" || path === undefined) throw error;
+  throw new FatalError("directoryUnusable", noAccessTo(path), { cause });
+}
 
 async function readJson<T>(input: AsyncIterable<Uint8Array>): Promise<T> {
   const chunks: Uint8Array[] = [];

@@ -10,6 +10,7 @@ import type {
   SurvivorReport,
 } from "@rstore/proto/backup/restore-stream";
 import { shellWord } from "@rstore/proto/program/shell-word";
+import { noAccessTo } from "@rstore/proto/words/no-access";
 import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -36,7 +37,7 @@ interface RecoveryPlan {
   readonly survivors: readonly SurvivorReport[];
 }
 
-/** A recovery in place that has moved the old directory into the new one, and has not renamed the new one. */
+/** A recovery in place that has moved DIR to `DIR.recovering/removed-…`, and has not yet renamed `DIR.recovering` to DIR. */
 interface InterruptedRecovery {
   readonly folder: string;
   /** Where the old directory is now. */
@@ -149,7 +150,7 @@ async function namesIn(folder: string): Promise<readonly string[]> {
     return await readdir(folder);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== "EACCES" || !existsSync(folder)) return [];
-    const message = `this user has no access to ${folder}, which an interrupted recovery has left: run the command as root`;
+    const message = `${noAccessTo(folder)}. An interrupted recovery has left this folder`;
     throw new CliError(exitCodes.error, message, { cause });
   }
 }
