@@ -1,5 +1,14 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createAuthority } from "@rstore/proto/certificates/issue";
@@ -122,4 +131,13 @@ test("the key of an earlier authority beside a new ca.crt issues nothing", async
     stderr: expect.stringContaining("does not belong to the first certificate"),
   });
   expect(readdirSync(folder).sort()).toEqual(["ca.crt", "ca.key"]);
+});
+
+test("a run that can't write a file leaves no certificate or key, so that it can be repeated", async () => {
+  const link = join(folder, "b.example.crt");
+  symlinkSync("missing", link);
+  expect(await make("a.example", "b.example")).toMatchObject({ code: 1 });
+  expect(readdirSync(folder).sort()).toEqual(["b.example.crt", "ca.crt", "ca.key"]);
+  rmSync(link);
+  expect(await make("a.example", "b.example")).toMatchObject({ code: 0 });
 });

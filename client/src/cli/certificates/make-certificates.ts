@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
@@ -10,6 +10,7 @@ import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { checkName } from "../script-values.ts";
 import { typedCommand } from "../typed-commands.ts";
+import { type NewFile, writeNewFiles } from "../write-new-files.ts";
 
 export interface CertificatesOptions {
   /** One text for each replica: a host, or several names of it separated by commas. */
@@ -67,9 +68,13 @@ export async function makeCertificates(context: CommandContext, options: Certifi
   const isNewAuthority = !existsSync(caFile);
   const authority = await authorityIn(folder, startsMs);
   const endsMs = endWithin(context, authority, { caFile, days: options.days });
+  const issued: NewFile[] = [];
   for (const { certFile, keyFile, ...request } of wanted) {
-    write(await issueCertificate(authority, { ...request, startsMs, endsMs }), certFile, keyFile);
+    issued.push(
+      ...filesOf(await issueCertificate(authority, { ...request, startsMs, endsMs }), certFile, keyFile),
+    );
   }
+  write(folder, issued);
   const until = new Date(endsMs).toISOString();
   await context.print({ caFile, until, certificates: wanted }, () => {
     const lines = wanted.map(
@@ -108,7 +113,7 @@ async function authorityIn(folder: string, startsMs: number): Promise<Issued> {
     startsMs,
     endsMs: Date.now() + AUTHORITY_DAYS * DAY_MS,
   });
-  write(authority, certFile, keyFile);
+  write(folder, filesOf(authority, certFile, keyFile));
   return authority;
 }
 
@@ -138,15 +143,20 @@ function endWithin(
   return lastMs;
 }
 
-/** Only the owner may read the key. Neither file may exist. */
-function write({ cert, key }: Issued, certFile: string, keyFile: string): void {
+/** Only the owner may read the key. */
+function filesOf({ cert, key }: Issued, certFile: string, keyFile: string): NewFile[] {
+  return [
+    { path: keyFile, content: key, mode: 0o600 },
+    { path: certFile, content: cert, mode: 0o644 },
+  ];
+}
+
+function write(folder: string, files: readonly NewFile[]): void {
   try {
-    writeFileSync(keyFile, key, { flag: "wx", mode: 0o600 });
-    writeFileSync(certFile, cert, { flag: "wx", mode: 0o644 });
+    writeNewFiles(files);
   } catch (cause) {
-    throw new CliError(exitCodes.error, `can't write the certificate: ${(cause as Error).message}`, {
-      cause,
-    });
+    const message = `can't write the certificates to ${folder}: ${(cause as Error).message}`;
+    throw new CliError(exitCodes.error, message, { cause });
   }
 }
 

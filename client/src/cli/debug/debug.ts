@@ -1,9 +1,10 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { version } from "../../version.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { bytesText } from "../output.ts";
+import { writeNewFiles } from "../write-new-files.ts";
 import { type Collected, collect } from "./collect.ts";
 import { type ArchivedFile, makeArchive } from "./make-archive.ts";
 import { readmeText } from "./readme-text.ts";
@@ -61,7 +62,7 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
  */
 function writeArchive(path: string, archive: Buffer): void {
   try {
-    writeFileSync(path, archive, { flag: "wx", mode: 0o600 });
+    writeNewFiles([{ path, content: archive, mode: 0o600 }]);
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
     const message = isThere ? `${path} exists already` : `can't write ${path}: ${(error as Error).message}`;

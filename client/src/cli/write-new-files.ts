@@ -1,0 +1,29 @@
+import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
+
+export interface NewFile {
+  readonly path: string;
+  readonly content: string | Uint8Array;
+  readonly mode: number;
+}
+
+/**
+ * Writes all files or none, and never overwrites one. An empty file that a full disk has left would make the repeated
+ * command fail.
+ */
+export function writeNewFiles(files: readonly NewFile[]): void {
+  const created: string[] = [];
+  try {
+    for (const { path, content, mode } of files) {
+      const descriptor = openSync(path, "wx", mode);
+      created.push(path);
+      try {
+        writeFileSync(descriptor, content);
+      } finally {
+        closeSync(descriptor);
+      }
+    }
+  } catch (error) {
+    for (const path of created) rmSync(path, { force: true });
+    throw error;
+  }
+}
