@@ -160,9 +160,10 @@ async function waitCaughtUp(client: Client, ids: readonly bigint[], options: Cha
     options.signal?.throwIfAborted();
     const list = await client.listMembers();
     if (ids.some((id) => !list.members.some((member) => member.id === id))) throw overtakenError(list);
-    const leader = list.members.find(({ id }) => id === list.header.leaderId);
-    if (leader !== undefined) {
-      index ??= (await client.status({ endpoint: leader.clientUrl })).commitIndex;
+    const lastIndex = list.members.find(({ id }) => id === list.header.leaderId)?.progress?.matchIndex;
+    if (lastIndex !== undefined) {
+      // The log of a new leader may be shorter.
+      if (index === undefined || lastIndex < index) index = lastIndex;
       if (caughtUp(list, ids, index)) return;
     }
     if (performance.now() >= deadlineMs) {

@@ -188,9 +188,9 @@ function isUrl({ members }: MemberList, text: string): boolean {
 /** The only member with this address, however the argument and the list spell its URL. */
 function memberAt(list: MemberList, text: string): Member | undefined {
   if (!isUrl(list, text) || normalUrl(text) === "") return undefined;
-  const url = normalUrl(asHttp(text));
+  const address = (url: string): string => (normalUrl(url) === "" ? "" : normalUrl(asHttp(url)));
   const found = list.members.filter(({ peerUrl, clientUrl }) =>
-    [peerUrl, clientUrl].map(normalUrl).includes(url),
+    [peerUrl, clientUrl].map(address).includes(address(text)),
   );
   return found.length === 1 ? found[0] : undefined;
 }

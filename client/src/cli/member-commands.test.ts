@@ -36,7 +36,6 @@ beforeEach(async () => {
   caughtUpAfterLists = 0;
   lagsForLists = 0;
   leader.hooks = {
-    maintenance: { status: () => ({ header: leader.header(), commitIndex: 50n }) },
     cluster: {
       listMembers: () => ({
         header: leader.header(),
@@ -147,6 +146,11 @@ test("add that ends before the learner has caught up says that it stays, and how
   expect(shapes()).toEqual([["a:voter", "b:voter", "c:voter", "d:learner"]]);
 });
 
+test("add does not call the client URL that the leader advertises, which may be plain or out of reach", async () => {
+  members[0] = { ...members[0]!, clientUrl: "http://127.0.0.1:1" };
+  expect(await rstore("member", "add", "--peer-url", newcomer.url)).toMatchObject({ code: 0 });
+});
+
 test("add can be repeated: after an interrupted addition the learner is only promoted", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
@@ -238,6 +242,12 @@ test.each(["b:1", "https://b:1", "http://b:1/"])("remove finds a member by the p
 test("remove finds a member whose peer URL is listed with a final slash", async () => {
   members[1] = voter(2n, "b", "http://b:1/");
   expect(await rstore("member", "remove", "b:1")).toMatchObject({ code: 0 });
+  expect(shapes()).toEqual([["a:voter", "c:voter"]]);
+});
+
+test.each(["b:2", "https://b:2/"])("remove finds a member with TLS by the client URL %s", async (url) => {
+  members[1] = { ...members[1]!, clientUrl: "https://b:2" };
+  expect(await rstore("member", "remove", url)).toMatchObject({ code: 0 });
   expect(shapes()).toEqual([["a:voter", "c:voter"]]);
 });
 
