@@ -9,6 +9,8 @@ import type { Connect, LastRequest, ReplicaConnection } from "./transport.ts";
 const learnedMax = 32;
 const restFirstMs = 100;
 const restMaxMs = 5_000;
+/** Much longer than a stream needs to notice that its member hangs. */
+const streamRestMs = 60_000;
 
 export interface Endpoint {
   readonly url: string;
@@ -24,6 +26,8 @@ export interface Endpoint {
   failure: unknown;
   /** Other endpoints are preferred until this time on the clock of performance.now(). */
   restUntilMs: number;
+  /** New streams prefer other endpoints until this time. An answer does not end it: a member whose disk hangs answers. */
+  streamRestUntilMs: number;
 }
 
 /** The client URLs of all members in one configuration of a cluster. */
@@ -102,9 +106,18 @@ export class Endpoints {
 
   /** A member that does not lead, if one is known and has not failed recently, for long reads. */
   follower(nowMs: number): Endpoint {
+    return this.#preferring(({ url }) => url !== this.#leader?.url, nowMs);
+  }
+
+  /** A member that has not delayed a stream recently, if one is known. */
+  forStream(nowMs: number): Endpoint {
+    return this.#preferring(({ streamRestUntilMs }) => streamRestUntilMs <= nowMs, nowMs);
+  }
+
+  #preferring(isPreferred: (endpoint: Endpoint) => boolean, nowMs: number): Endpoint {
     for (let left = this.#known.size; left > 0; left--) {
       const endpoint = this.any(nowMs);
-      if (endpoint.url !== this.#leader?.url && endpoint.restUntilMs <= nowMs) return endpoint;
+      if (isPreferred(endpoint) && endpoint.restUntilMs <= nowMs) return endpoint;
     }
     return this.any(nowMs);
   }
@@ -180,6 +193,11 @@ export class Endpoints {
     endpoint.restUntilMs = nowMs + Math.min(restMaxMs, restFirstMs * 2 ** Math.min(endpoint.failures - 1, 8));
   }
 
+  /** A stream has waited at this endpoint, and then failed. */
+  delayedStream(endpoint: Endpoint, nowMs: number): void {
+    endpoint.streamRestUntilMs = nowMs + streamRestMs;
+  }
+
   /**
    * Updates the endpoints to the client URLs of the members. Learned endpoints that are no longer members are removed. A
    * list that is older than the last one is ignored: it comes from a replica that lags, and lacks the newest members.
@@ -231,6 +249,7 @@ export class Endpoints {
       failures: 0,
       failure: undefined,
       restUntilMs: 0,
+      streamRestUntilMs: 0,
     };
     this.#known.set(normal, endpoint);
     return endpoint;

@@ -109,3 +109,28 @@ test("a failed stream ends its request before it waits for the list of members",
   await stream.next();
   expect(steps).toEqual(["abort", "discover"]);
 });
+
+test("for a minute, new streams avoid a member at which a stream has waited in vain", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  const [a, b] = ["http://a:4001", "http://b:4001"];
+  const calls = new Calls({ endpoints: [a, b], discover: false }, connectWith(), async () => {});
+  const askedByTwoStreams = async (): Promise<string[]> => {
+    const asked: string[] = [];
+    for (const _ of [1, 2]) {
+      await resume(calls, undefined, async function* ({ endpoint, heard }) {
+        asked.push(endpoint.url);
+        // A member whose disk hangs still starts a watch.
+        heard();
+        if (endpoint.url === b) yield;
+        vi.advanceTimersByTime(9_000);
+        throw new AttemptError("unavailable", "the member sends nothing", { applied: "no" });
+      }).next();
+    }
+    return asked;
+  };
+  expect(await askedByTwoStreams()).toContain(a);
+  vi.advanceTimersByTime(30_000);
+  expect(await askedByTwoStreams()).toEqual([b, b]);
+  vi.advanceTimersByTime(30_000);
+  expect(await askedByTwoStreams()).toContain(a);
+});

@@ -42,7 +42,8 @@ export async function* resume<T>(
   for (;;) {
     if (given.aborted) throw canceled(given);
     const beganMs = performance.now();
-    const endpoint = endpoints.any(beganMs);
+    // After a failure all members get their turn, because the preferred ones may be the ones that fail now.
+    const endpoint = failures === 0 ? endpoints.forStream(beganMs) : endpoints.any(beganMs);
     // If no member has a leader, the stream waits at one of them instead of asking them all the time.
     const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
     // Ends the request when the stream is left, whatever it is waiting for.
@@ -62,7 +63,8 @@ export async function* resume<T>(
       if (thrown instanceof RstoreError) throw thrown;
       failures++;
       const error = attemptErrorFrom(thrown);
-      if (performance.now() - beganMs > refusalMaxMs) refusals = 0;
+      const hasWaited = performance.now() - beganMs > refusalMaxMs;
+      if (hasWaited) refusals = 0;
       else if (error.reason === "no-leader" || error.reason === "deadline-exceeded") refusals++;
       // Another replica may be newer.
       const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
@@ -70,6 +72,7 @@ export async function* resume<T>(
       const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
       if (isFull || !(passes(error) || isOld)) throw finalError(error);
       endpoints.failed(endpoint, performance.now());
+      if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
       isLagging = lagging.has(error.reason);
     } finally {
       left.abort();
