@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
-import { configSchema } from "@rstore/replica/internal/runtime/config";
+import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it } from "vitest";
 import { checkDeadFiles, checkDirections, checkLibraries } from "./check-imports.ts";
 import { checkAdrNames, checkImageBuild, checkLockFile } from "./check-repository.ts";
@@ -43,6 +43,11 @@ describe("architecture rules of the repository", () => {
     // Settings for TLS are read as `${port}TlsCertFile`.
     const isRead = (key: string) => words.has(key) || words.has(key.replace(/^[a-z]+(?=Tls)/, ""));
     expect(Object.keys(configSchema.shape).filter((key) => !isRead(key))).toEqual([]);
+  });
+  it("every variable in the template of pods is a setting of the replica, which ignores other variables", () => {
+    const template = readRepositoryFile("operator/src/platform/kubernetes/pod-template.ts");
+    const settings = Object.keys(configSchema.shape).map(environmentName);
+    expect(template.match(/\bRSTORE_\w+/g)?.filter((name) => !settings.includes(name))).toEqual([]);
   });
   it("no test waits for a fixed time", () => expectNone(checkSleeps(sources)));
   it("there are no to-do marks and no disabled checks", () => expectNone(checkMarks(sources)));

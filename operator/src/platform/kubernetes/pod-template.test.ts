@@ -1,7 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { resourceSchema, type Schema } from "../../api/v1alpha1/custom-resource-definition.ts";
+import { specSchema } from "../../api/v1alpha1/spec-schema.ts";
 import type { ReplicatedStore, ReplicatedStoreSpec } from "../../api/v1alpha1/types.ts";
 import type { V1Container, V1PodTemplateSpec } from "../../kube/objects.ts";
+import { checkSpec } from "../process/check-spec.ts";
+import { templateFrom } from "../process/template.ts";
 import { memberIn } from "./names.ts";
 import { buildPodTemplate } from "./pod-template.ts";
 import { type Store, storeFrom } from "./store.ts";
@@ -156,6 +159,19 @@ describe("the hash of the pod template", () => {
       "1dd3782fecc339a8",
     );
   });
+});
+
+it("local processes follow each edit that affects pods, or `local up` names its field as ignored", () => {
+  const plain = templateFrom(specSchema.parse({}));
+  const forgotten = Object.entries(edits).flatMap(([name, spec]) => {
+    const file = checkSpec({ ...spec });
+    const isHandled =
+      file.kind === "valid" && (file.unused.length > 0 || templateFrom(file.spec).hash !== plain.hash);
+    return isHandled ? [] : [name];
+  });
+  expect(forgotten, "add each to process/template.ts, or to `unusedFields` in process/check-spec.ts").toEqual(
+    [],
+  );
 });
 
 it("a pod has no emptyDir, since kubectl drain would require --delete-emptydir-data", () => {
