@@ -212,8 +212,9 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     call: "LeaseKeepAlive, Lock, Campaign, Observe with `WithRequireLeader`, at a member without a leader",
-    etcd: "refuses a new call at once, and ends a stream of renewals after three election timeouts",
-    rstore: "the call, or the next renewal, fails after `--request-timeout-ms`",
+    etcd: "refuses a new call at once",
+    rstore:
+      "the call fails after `--request-timeout-ms`. A stream of renewals ends, or is refused, when the member has had no leader for three election timeouts",
     reason: "An election usually ends sooner, and the caller then keeps its session.",
   },
   {

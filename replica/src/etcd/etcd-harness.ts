@@ -25,6 +25,8 @@ export interface EtcdHarness {
   hasHistoryToRemove(): boolean;
   /** Sets whether the disk or the quota is full. */
   fill(isFull: boolean): void;
+  /** Sets whether the member reports that it has had no leader for three election timeouts. */
+  cutOff(isCutOff: boolean): void;
   close(): Promise<void>;
 }
 
@@ -38,7 +40,8 @@ export async function startEtcdHarness(
     },
   });
   await until(() => lone.member.clusterVersion.applied === 3, "cluster version 3");
-  const api = replicaOf(lone);
+  let isCutOff = false;
+  const api = Object.assign(replicaOf(lone), { isLongCutOff: () => isCutOff });
   const limits = { ...testLimits, ...options.limits };
   const metrics = new Metrics({ processMetrics: false });
   let isFull = false;
@@ -65,6 +68,9 @@ export async function startEtcdHarness(
     hasHistoryToRemove: () => lone.member.machine.store.compactionPending,
     fill(full) {
       isFull = full;
+    },
+    cutOff(cut) {
+      isCutOff = cut;
     },
     async close() {
       await server.close(0);

@@ -20,6 +20,7 @@ import type { LongContext } from "./call-table.ts";
 import { headerFrom, leaseFromWire, leaseToWire } from "./convert.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
+import { LeaderCheck } from "./leader-check.ts";
 
 /** The same limit as in etcd, in seconds. */
 const TTL_MAX = 9_000_000_000n;
@@ -35,10 +36,12 @@ export class LeaseCalls {
   readonly #parts: EtcdParts;
   readonly #writes: WriteCalls;
   readonly #answers: Answers;
+  readonly #leaderCheck: LeaderCheck;
 
   constructor(parts: EtcdParts, answers: Answers) {
     this.#parts = parts;
     this.#answers = answers;
+    this.#leaderCheck = new LeaderCheck(parts.api);
     this.#writes = new WriteCalls(parts.api, parts.metrics);
   }
 
@@ -62,16 +65,25 @@ export class LeaseCalls {
     return { $typeName: "etcdserverpb.LeaseRevokeResponse", header };
   }
 
-  /** Clients renew all their leases over one stream, so the renewals share entries of the log. */
-  keepAlive(
+  /**
+   * Clients renew all their leases over one stream, so the renewals share entries of the log. Go's client always requires
+   * a leader for this stream, and renews at another member only after the stream has ended.
+   */
+  async *keepAlive(
     requests: AsyncIterable<LeaseKeepAliveRequest>,
-    { callOptions }: LongContext,
+    { callOptions, needsLeader }: LongContext,
   ): AsyncGenerator<LeaseKeepAliveResponse> {
     const answer = async ({ ID }: LeaseKeepAliveRequest): Promise<LeaseKeepAliveResponse> => {
       const TTL = await this.#renew(leaseFromWire(ID), callOptions());
       return { $typeName: "etcdserverpb.LeaseKeepAliveResponse", header: this.#header(), ID, TTL };
     };
-    return answerAhead(requests, answer, RENEWALS_MAX);
+    const stream = new AbortController();
+    try {
+      if (needsLeader) this.#leaderCheck.add(stream);
+      yield* answerAhead(requests, answer, RENEWALS_MAX, stream.signal);
+    } finally {
+      this.#leaderCheck.delete(stream);
+    }
   }
 
   /** Returns 0 if the lease doesn't exist. */

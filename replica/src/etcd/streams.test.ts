@@ -149,6 +149,28 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     expect(ttls).toEqual([60n, 0n]);
   });
 
+  it("ends and refuses streams of renewals that require a leader at a member that is cut off", async () => {
+    const { ID } = await etcd.lease.leaseGrant({ TTL: 60n });
+    const done = Promise.withResolvers<void>();
+    async function* requests() {
+      yield { ID };
+      await done.promise;
+    }
+    const open = (headers: Record<string, string>) =>
+      etcd.lease.leaseKeepAlive(requests(), { headers })[Symbol.asyncIterator]();
+    const idle = open({ hasleader: "true" });
+    expect(await idle.next()).toMatchObject({ value: { TTL: 60n } });
+    etcd.cutOff(true);
+    try {
+      await expect(open({ hasleader: "true" }).next()).rejects.toThrow("etcdserver: no leader");
+      await expect(idle.next()).rejects.toThrow("etcdserver: no leader");
+      expect(await open({}).next()).toMatchObject({ value: { TTL: 60n } });
+    } finally {
+      etcd.cutOff(false);
+      done.resolve();
+    }
+  });
+
   it("gives a lock to one caller after another, and skips disconnected callers", async () => {
     const name = bytes("lock");
     const first = await etcd.lock.lock({ name });

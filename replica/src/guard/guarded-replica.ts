@@ -90,6 +90,10 @@ export class GuardedReplica implements ReplicaApi {
     return this.#replica.status();
   }
 
+  isLongCutOff(): boolean {
+    return this.#replica.isLongCutOff();
+  }
+
   readiness(): readonly string[] {
     return this.#replica.readiness();
   }

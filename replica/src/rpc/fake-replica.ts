@@ -101,6 +101,10 @@ export class FakeReplica implements ReplicaApi, StateReads {
     };
   }
 
+  isLongCutOff(): boolean {
+    return false;
+  }
+
   readiness(): readonly string[] {
     return this.notReady;
   }

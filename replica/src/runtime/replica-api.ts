@@ -295,6 +295,8 @@ export interface ReplicaApi {
    * after three election timeouts.
    */
   readiness(): readonly string[];
+  /** Whether the member has had no leader, or no connection to it, for three election timeouts. */
+  isLongCutOff(): boolean;
 
   /** Proposes the writes together. Returns one outcome for each operation, in order. */
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<readonly WriteOutcome[]>;

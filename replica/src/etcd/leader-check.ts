@@ -1,0 +1,36 @@
+import type { ReplicaApi } from "../runtime/replica-api.ts";
+import { etcdError } from "./errors.ts";
+
+const CHECK_EVERY_MS = 100;
+
+/** Aborts streams that require a leader when the member has had none for three election timeouts, as etcd does. */
+export class LeaderCheck {
+  readonly #api: Pick<ReplicaApi, "isLongCutOff">;
+  readonly #streams = new Set<AbortController>();
+  /** Runs while there are streams. */
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(api: Pick<ReplicaApi, "isLongCutOff">) {
+    this.#api = api;
+  }
+
+  /** Throws if the member is already cut off. */
+  add(stream: AbortController): void {
+    if (this.#api.isLongCutOff()) throw etcdError("noLeader");
+    this.#streams.add(stream);
+    this.#timer ??= setInterval(() => this.#check(), CHECK_EVERY_MS).unref();
+  }
+
+  delete(stream: AbortController): void {
+    this.#streams.delete(stream);
+    if (this.#streams.size > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #check(): void {
+    if (!this.#api.isLongCutOff()) return;
+    const error = etcdError("noLeader");
+    for (const stream of this.#streams) stream.abort(error);
+  }
+}
