@@ -340,6 +340,15 @@ describe("an import", () => {
     expect(String(stderr.read())).toMatch(/^rstore: standard input, line 1: key a: /);
   });
 
+  test("gives the advice of other commands if the store can't be reached", async () => {
+    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+    const stderr = new PassThrough({ encoding: "utf8" });
+    stdin.end('{"key":"a","value":"x"}');
+    const args = ["--endpoints", "http://127.0.0.1:1", "--timeout", "200ms", "import"];
+    expect(await run(args, { stdin, stdout, stderr, env: {}, cwd: "/" })).toBe(6);
+    expect(stderr.read()).toMatch(/\nrstore: (is a replica running there|a majority)/);
+  });
+
   test("names the refused key of a line with many keys, and counts those that were written", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "b"

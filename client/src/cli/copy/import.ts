@@ -176,6 +176,8 @@ function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts)
 
 function stopped(error: unknown, name: string, { failedLine, failedKey }: PutWindow, rest: string): unknown {
   if (failedKey !== undefined && error instanceof RstoreError) {
+    // The line is not the cause, and the error of the store comes with advice.
+    if (rest === "" && exitCodeFrom(error) === exitCodes.unavailable) return error;
     const key = shortened(printable(failedKey, "utf8"), shownKeyMaxCharacters);
     const message = `${name}, line ${failedLine}: key ${key}: ${error.message}${rest}`;
     return new CliError(exitCodeFrom(error), message, { cause: error });
