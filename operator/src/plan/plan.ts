@@ -39,6 +39,7 @@ import {
 } from "./slots.ts";
 import { findSharedNode } from "./spread.ts";
 import type { Step } from "./step.ts";
+import { findUnreportedNodes } from "./unreported-nodes.ts";
 import { clusterIdsOf, type View, viewFromInput } from "./view.ts";
 
 export interface Plan {
@@ -58,7 +59,9 @@ const BUSY_SECONDS = 2;
 export function plan(input: PlanInput): Plan {
   const view = viewFromInput(input);
   const outcome = planAll(view);
-  const standing = input.deleting ? [] : [...findFullStore(view), ...(input.findings ?? [])];
+  const standing = input.deleting
+    ? []
+    : [...findFullStore(view), ...findUnreportedNodes(view), ...(input.findings ?? [])];
   const findings = [...(outcome.findings ?? []), ...standing];
   const steps = possibleSteps(input, [
     ...withoutRepeats(outcome.steps ?? []),

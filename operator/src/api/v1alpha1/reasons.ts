@@ -171,9 +171,10 @@ const degraded = {
       "If it happens again: look at `kubectl logs` of the named members and at the network between them.",
   },
   NodeUnreachable: {
-    meaning: "The node of a member is out of reach, and the member's volume could move to another node.",
+    meaning:
+      "The node of a member is out of reach, and the member's volume could move to another node. Or the member answers, and only Kubernetes does not hear from its node.",
     action:
-      "If the machine is off for good, delete the Node object or taint it ([Lost nodes](../guide/running.md#lost-nodes)).",
+      "If the machine is off for good, delete the Node object or taint it ([Lost nodes](../guide/running.md#lost-nodes)). If the member answers, the machine runs: see [Nodes without the API server](../guide/running.md#nodes-without-the-api-server).",
   },
   NodeLost: {
     meaning:

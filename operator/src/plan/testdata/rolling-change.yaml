@@ -360,7 +360,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
-  Degraded: "True MembersNotReady: not ready: store-1"
+  Degraded: "True NodeUnreachable: the replica in slot 1 answers, but its node does not report to Kubernetes, so the Service does not use its pod. Check the kubelet and its connection to the API server. Don't delete or taint a node that runs"
 ---
 title: "a process that is ending is waited for (E2)"
 given:

@@ -468,3 +468,26 @@ conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority: the nodes of slots 0, 1 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority: the nodes of slots 0, 1 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
+---
+title: "members serve while their nodes don't report to Kubernetes: the message names the cause, and that the machines run"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a, ready: false, node: unreachable 900, local: true }
+    - { says: member b, ready: false, node: unreachable 900 }
+    - { says: member c }
+steps: []
+conditions:
+  Degraded: "True NodeUnreachable: the replicas in slots 0, 1 answer, but their nodes don't report to Kubernetes, so the Service does not use their pods. Check the kubelet and its connection to the API server. Don't delete or taint a node that runs"
+---
+title: "a member answers on a node that does not report, and Kubernetes has evicted its pod"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b, ready: false, replica: deleting, node: unreachable 900 }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True NodeUnreachable: the replica in slot 1 answers, but its node does not report to Kubernetes, so the Service does not use its pod. Check the kubelet and its connection to the API server. Don't delete or taint a node that runs"
