@@ -23,9 +23,10 @@ export interface ElectionOptions extends TurnOptions {
  * task returns. If the leader is cut off for longer than `ttlMs`, another one takes over. Then `signal` of the old
  * leader's task is aborted, and after the task has ended, the client takes part again. The `signal` of the options
  * aborts that of the task. If the client does not lead at that moment, the call fails with the reason "canceled".
+ * An error of the task while the client leads ends the call. A write can time out before `ttlMs` has passed.
  *
  *     await lead(client, "leaders/billing", async (leader) => {
- *       while (!leader.signal.aborted) await leader.put("billing/last-run", await runOnce());
+ *       while (!leader.signal.aborted) await leader.put("billing/last-run", await runOnce()).catch(console.error);
  *     }, { value: "host-1:8080" });
  */
 export async function lead<T>(

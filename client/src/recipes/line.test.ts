@@ -130,3 +130,25 @@ test("with a waitMs of 0 a client does not wait for another one", async () => {
 function rejected(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
 }
+
+test("an outage does not end the wait for another client, but fails a call that has not begun to wait", async () => {
+  let before = [first];
+  let refusals = 0;
+  const { store, leases } = storeWith(
+    () => [...before, own],
+    () => {
+      before = [];
+      refusals = 2;
+      const lost = new RstoreError("lease-not-found", "the lease could not be renewed in time");
+      leases[0]?.abort(lost);
+      throw lost;
+    },
+  );
+  const lease = () =>
+    refusals-- > 0 ? Promise.reject(new RstoreError("no-leader", "no leader is known")) : store.lease();
+  const failing = { ...store, lease } as unknown as Keyspace;
+  expect(await takeTurn(failing, line, ({ token }) => token, {})).toBe(5n);
+
+  refusals = 1;
+  await expect(takeTurn(failing, line, () => {}, {})).rejects.toMatchObject({ reason: "no-leader" });
+});

@@ -4,9 +4,14 @@ import { timeoutField } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames, checkOperationNames } from "../known-names.ts";
+import { pause } from "../pause.ts";
+import { passes } from "../retry.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
+
+/** The delay after a failure. */
+const waitAgainMs = 200;
 
 export interface TurnOptions {
   /** The turn ends if the cluster has not heard from this process for this time. 10 s by default. */
@@ -111,17 +116,28 @@ export async function takeTurn<T>(
   };
   const timer =
     waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
+  let isWaiting = false;
   const beforeWait = (): void => {
     if (waitMs === 0) giveUp();
     late.signal.throwIfAborted();
+    isWaiting = true;
   };
   const run = (turn: Turn): Promise<T> | T => {
+    isWaiting = false;
     clearTimeout(timer);
     return task(turn);
   };
   const either = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal]);
   try {
-    return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
+    for (;;) {
+      try {
+        return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
+      } catch (error) {
+        // A client that waits for another one outlasts an outage, because it may have to take over after it.
+        if (!(isWaiting && error instanceof RstoreError && passes(error))) throw error;
+        await pause(waitAgainMs, either);
+      }
+    }
   } catch (error) {
     throw late.signal.aborted ? late.signal.reason : error;
   } finally {
