@@ -7,6 +7,7 @@ import { count, listOf, seconds } from "./options.ts";
 it.each([
   ["--workloads put,gets", "the workloads are put, get, serializable-get"],
   ["leases --callers 1", "--callers has no effect on leases, whose options are --leases,"],
+  ["--compare etcd --profile here", "--profile has no effect on --compare"],
   ["--compare etcd --etcd ./no-etcd", "can't run /typed/here/no-etcd"],
 ])("the benchmark refuses %s before it measures", (words, message) => {
   const args = [join(import.meta.dirname, "run.bench.ts"), ...words.split(" ")];

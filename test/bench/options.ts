@@ -25,8 +25,11 @@ export function listOf<T>(parse: (text: string) => T): (text: string) => T[] {
 
 const load = ["--replicas", "--seconds", "--warm-up", "--value-bytes", "--key-order"];
 
-/** The options of the program that each command reads, besides `--output`. */
+/** The options of the program that each benchmark reads, besides `--output`. */
 const sharedOptions: Readonly<Record<string, readonly string[]>> = {
+  throughput: [...load, "--callers", "--workloads", "--clients", "--profile"],
+  "--smoke": ["--smoke"],
+  "--compare": [...load, "--callers", "--workloads", "--rounds", "--compare", "--etcd", "--etcd-benchmark"],
   pauses: ["--rounds"],
   commands: ["--rounds"],
   observed: [...load, "--clients", "--rounds"],
@@ -36,14 +39,17 @@ const sharedOptions: Readonly<Record<string, readonly string[]>> = {
   scans: [...load, "--rounds"],
 };
 
-/** The program accepts its options with every command. One without an effect would give figures of another setup. */
+/** The program accepts its options with every benchmark. One without an effect would give figures of another setup. */
 export function refuseUnusedOptions(program: Command, command: Command): void {
-  const used = ["--output", ...(sharedOptions[command.name()] ?? [])];
-  const unused = program.options.find(
-    (option) =>
-      program.getOptionValueSource(option.attributeName()) === "cli" && !used.includes(option.long!),
-  );
-  if (unused === undefined) return;
-  const all = [...command.options.map(({ long }) => long), ...used].join(", ");
-  program.error(`error: ${unused.long} has no effect on ${command.name()}, whose options are ${all}`);
+  const given = program.options
+    .filter((option) => program.getOptionValueSource(option.attributeName()) === "cli")
+    .map(({ long }) => long!);
+  const isProgram = command === program;
+  const mode = ["--smoke", "--compare"].find((name) => given.includes(name)) ?? "throughput";
+  const benchmark = isProgram ? mode : command.name();
+  const own = isProgram ? [] : command.options.map(({ long }) => long!);
+  const used = [...own, ...(sharedOptions[benchmark] ?? []), "--output"];
+  const unused = given.find((name) => !used.includes(name));
+  if (unused !== undefined)
+    program.error(`error: ${unused} has no effect on ${benchmark}, whose options are ${used.join(", ")}`);
 }

@@ -92,7 +92,7 @@ const program = new Command("bench")
     "of --compare, secured and scans (3), observed and watches (6), pauses (10), commands (20)",
     count,
   )
-  .hook("preSubcommand", refuseUnusedOptions)
+  .hook("preAction", refuseUnusedOptions)
   .action(async (flags: Flags) => {
     if (flags.smoke === true) await smoke(flags.output);
     else if (flags.compare !== undefined) await compare(flags);

@@ -192,7 +192,10 @@ async function compareProcesses({ contenders, options }: Stage): Promise<Row[]> 
       store: name,
       "idle cpu %": await idlePercent(contender, options.seconds),
       "RssAnon MiB": anonymousBytes / 2 ** 20,
-      "first write after the leader's death, ms": await failoverMs(contender, options.kills),
+      // Fewer members have no majority without their leader.
+      ...(options.replicas >= 3 && {
+        "first write after the leader's death, ms": await failoverMs(contender, options.kills),
+      }),
     };
     options.onRow?.(row);
     rows.push(row);
