@@ -352,8 +352,9 @@ function explainProcess(view: View, slot: Slot): Finding {
   }
   if (node.state !== "ok") return trouble("NodeLost", `the node of ${where} is ${node.state}`);
   const seconds = view.input.spec.replaceAfterSeconds;
-  return trouble(
-    "MemberUnreachable",
-    `${where} does not answer. If its disk is lost, the member is replaced after ${seconds} s`,
-  );
+  const message =
+    claim?.lost === true
+      ? `${where} does not answer, and its volume is gone: the member is replaced after ${seconds} s`
+      : `${where} does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced`;
+  return trouble("MemberUnreachable", message);
 }

@@ -156,7 +156,7 @@ const degraded = {
   MemberUnreachable: {
     meaning: "A replica does not answer the operator.",
     action:
-      "Look at its pod and its log. If the leader reaches it, check the network and the NetworkPolicies between the operator and this pod: rolling changes wait for it. The member is replaced after the deadline only if its disk can't come back.",
+      "Look at its pod and its log. If the leader reaches it, check the network and the NetworkPolicies between the operator and this pod: rolling changes wait for it. The member is replaced after the deadline only if its volume is gone, or lost with its node. If its disk hangs: [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
   },
   LeaderUnreachable: {
     meaning:

@@ -676,7 +676,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
-  Degraded: "True MemberUnreachable: slot 0 does not answer. If its disk is lost, the member is replaced after 600 s; the volume of slot 2 was deleted while in use: restart on a new volume"
+  Degraded: "True MemberUnreachable: slot 0 does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced; the volume of slot 2 was deleted while in use: restart on a new volume"
 ---
 title: "a restart comes before a scale-in: the budget rises after the restart, which it would forbid"
 given:
@@ -1033,3 +1033,27 @@ conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
   Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume; the process of slot 1 is starting"
   Degraded: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
+---
+title: "a silent member on a healthy node and volume, as with a disk that hangs: the message promises no replacement"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 900, ready: false, local: true }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True MemberUnreachable: slot 1 does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced"
+---
+title: "a silent member whose volume is gone: the message names the deadline"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 90, ready: false, claim: lost }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True MemberUnreachable: slot 1 does not answer, and its volume is gone: the member is replaced after 600 s"

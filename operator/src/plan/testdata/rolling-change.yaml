@@ -471,7 +471,7 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2"
-  Degraded: "True MemberUnreachable: slot 2 does not answer. If its disk is lost, the member is replaced after 600 s"
+  Degraded: "True MemberUnreachable: slot 2 does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced"
 ---
 title: "a process on an unreachable node is not restarted for its template"
 given:

@@ -390,7 +390,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True MemberUnreachable: slot 1 does not answer. If its disk is lost, the member is replaced after 600 s"
+  Degraded: "True MemberUnreachable: slot 1 does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced"
 ---
 title: "a member that was ready and stopped answering is unreachable"
 given:
@@ -402,7 +402,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True MemberUnreachable: slot 1 does not answer. If its disk is lost, the member is replaced after 600 s"
+  Degraded: "True MemberUnreachable: slot 1 does not answer: look at its log and its disk. A member whose process or disk hangs is not replaced"
 ---
 title: "a majority is down: Available has the reason of each member"
 given:
