@@ -12,6 +12,10 @@ const membersAnswer = "`Unimplemented`: the operator or `rstore member` changes 
 const answers = new Map<DescMethod, string>([
   [Watch.method.watch, "as in etcd, from the state of the answering member"],
   [Lease.method.leaseGrant, "as in etcd, but a lease keeps its remaining time when the leader changes"],
+  [
+    Lease.method.leaseTimeToLive,
+    "as in etcd, but the member that is asked estimates the time. Just after members were paused or restarted, it can be wrong by up to 10 s",
+  ],
   [Cluster.method.memberList, "the members, with the client URLs that they advertise"],
   [memberAdd, membersAnswer],
   [memberRemove, membersAnswer],
