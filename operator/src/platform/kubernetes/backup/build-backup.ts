@@ -75,7 +75,6 @@ export function buildBackupDeployment(
   const [replica] = replicas!.containers;
   const { everySeconds, fullEverySeconds, keepDays } = backup;
   const identity = identityOf(store);
-  const given = replicas!.tolerations ?? [];
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -83,7 +82,8 @@ export function buildBackupDeployment(
     spec: {
       replicas: 1,
       revisionHistoryLimit: 1,
-      strategy: { type: "Recreate" },
+      // `Recreate` would wait until all old pods have ended. One on a lost node never does, and backups would stop.
+      strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       selector: { matchLabels: backupLabels(store) },
       template: {
         metadata: {
@@ -101,7 +101,8 @@ export function buildBackupDeployment(
           securityContext: replicas!.securityContext!,
           ...(replicas!.imagePullSecrets && { imagePullSecrets: replicas!.imagePullSecrets }),
           ...(replicas!.nodeSelector && { nodeSelector: replicas!.nodeSelector }),
-          tolerations: [...given, ...tolerations.filter(({ key }) => !given.some((one) => one.key === key))],
+          // Kubernetes applies the first toleration that matches a taint.
+          tolerations: [...tolerations, ...(replicas!.tolerations ?? [])],
           containers: [
             {
               ...container,

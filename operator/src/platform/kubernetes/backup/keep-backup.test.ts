@@ -79,6 +79,24 @@ async function runPod(status: object = {}): Promise<void> {
   await client.create({ apiVersion: "v1", kind: "Pod", metadata, status: { podIP: ip, ...status } } as never);
 }
 
+it("the pod leaves a lost node after 30 s, also if the replicas tolerate it for ever", () => {
+  const forEver = { key: "node.kubernetes.io/unreachable", operator: "Exists", effect: "NoExecute" } as const;
+  const store = storeFrom({ ...resource, spec: { backup, scheduling: { tolerations: [forEver] } } });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  const { tolerations } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template.spec!;
+  expect(tolerations!.find(({ key }) => key === forEver.key)).toEqual({ ...forEver, tolerationSeconds: 30 });
+  expect(tolerations).toContainEqual(forEver);
+});
+
+it("a changed pod does not wait for an old one, which never ends on a lost node", () => {
+  const store = storeFrom({ ...resource, spec: { backup } });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  expect(buildBackupDeployment(store, store.spec.backup!, template).spec!.strategy).toEqual({
+    type: "RollingUpdate",
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 },
+  });
+});
+
 it("the pod calls a store with TLS by a token, and restarts when the authority changes", () => {
   const store = { ...storeFrom({ ...resource, spec: { backup } }), clientTls: "required" } as const;
   const { template } = buildPodTemplate(store, "rstore-replica:1");
