@@ -4,11 +4,15 @@ import { writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { createClient } from "@connectrpc/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
+import { MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
 import { loadConfig } from "./runtime/load-config.ts";
 import { startReplica } from "./server.ts";
+import { systemFiles } from "./storage/system/system-files.ts";
 
 let path: string;
 beforeEach(() => {
@@ -83,4 +87,63 @@ test("the log names the ports that the system has chosen", async () => {
     expect.stringMatching(new RegExp(`^${port}$`)),
     expect.stringMatching(new RegExp(`^${port}$`)),
   ]);
+});
+
+test("during a reset the replica answers every request, and refuses those that need its data", async () => {
+  const [client, peer, metrics] = [await freePort(), await freePort(), await freePort()];
+  const [clientListen, peerListen, metricsListen] = [client, peer, metrics].map(
+    (port) => `127.0.0.1:${port}`,
+  );
+  const config = loadConfig({ dataDir: path, clientListen, peerListen, metricsListen, reserveBytes: 0 }, {});
+  const replica = await startReplica(
+    config,
+    createLogger({ level: "silent", format: "json", name: "" }),
+    () => {},
+  );
+  const membership = createClient(
+    MembershipService,
+    createGrpcTransport({ baseUrl: `http://${peerListen}` }),
+  );
+  const own = { clusterId: 77n, memberId: (await membership.getIdentity({})).memberId };
+  await membership.bootstrap(own);
+  const [reached, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { rename } = systemFiles;
+  const slowRename = vi.spyOn(systemFiles, "rename").mockImplementation(async (from, to) => {
+    reached.resolve();
+    await released.promise;
+    await rename(from, to);
+  });
+  const reset = membership.reset({ ...own, removedIndex: 9n });
+  onTestFinished(() => slowRename.mockRestore());
+  await reached.promise;
+  const statusOf = async (request: string): Promise<[string, number | string]> => {
+    const [method, url] = request.split(" ") as [string, string];
+    const body = method === "GET" ? null : '{"key":"YQ=="}';
+    const options = {
+      method,
+      body,
+      headers: { "content-type": "application/json" },
+      signal: AbortSignal.timeout(10_000),
+    };
+    return [request, await fetch(`http://${url}`, options).then(({ status }) => status, String)];
+  };
+  const expected = {
+    [`GET ${clientListen}/key/a`]: 503,
+    [`PUT ${clientListen}/key/a`]: 503,
+    [`GET ${clientListen}/status`]: 503,
+    [`GET ${clientListen}/health`]: 503,
+    [`GET ${clientListen}/readyz`]: 503,
+    [`GET ${clientListen}/livez`]: 200,
+    [`POST ${clientListen}/rstore.v1.KvService/Get`]: 503,
+    [`POST ${clientListen}/v3/kv/range`]: 503,
+    [`POST ${clientListen}/v3/maintenance/status`]: 503,
+    [`GET ${metricsListen}/readyz`]: 503,
+    [`GET ${metricsListen}/livez`]: 200,
+    [`GET ${metricsListen}/metrics`]: 200,
+  };
+  const answers = await Promise.all(Object.keys(expected).map(statusOf));
+  released.resolve();
+  await reset;
+  await replica.stop();
+  expect(Object.fromEntries(answers)).toEqual(expected);
 });

@@ -25,6 +25,7 @@ import { AccessCalls } from "./access-calls.ts";
 import { accessRoutes } from "./access-service.ts";
 import { Admission } from "./admission.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
+import { reportInternal } from "./call-context.ts";
 import type { ClientApi, PlainHandler } from "./client-api.ts";
 import { clusterRoutes } from "./cluster-service.ts";
 import { ConnectHandler } from "./connect-handler.ts";
@@ -39,7 +40,7 @@ import { LeaseCalls } from "./lease-calls.ts";
 import { leaseRoutes } from "./lease-service.ts";
 import { maintenanceRoutes } from "./maintenance-service.ts";
 import { type NodeRequest, type NodeResponse, pathOf, refuseBody } from "./node-request.ts";
-import { jsonAnswer, sendAnswer } from "./plain-answer.ts";
+import { jsonAnswer, refusalAnswer, sendAnswer } from "./plain-answer.ts";
 import { PlainRoutes } from "./plain-routes.ts";
 import { reflectionRoutes } from "./reflection-service.ts";
 import { RequestLog } from "./request-log.ts";
@@ -355,10 +356,17 @@ class Server {
   #handle(request: NodeRequest, response: NodeResponse): void {
     if (this.#origins.answer(request, response)) return;
     const path = pathOf(request);
-    const handled =
-      this.#connect.handle(path, request, response) ||
-      this.#plain.some((handle) => handle(path, request, response));
-    if (!handled) answerNotFound(path, request, response);
+    try {
+      const handled =
+        this.#connect.handle(path, request, response) ||
+        this.#plain.some((handle) => handle(path, request, response));
+      if (!handled) answerNotFound(path, request, response);
+    } catch (thrown) {
+      // Probes answer at once, and an uncaught error would end the process.
+      const error = reportInternal(thrown, "plain", { log: this.#options.log, request: undefined });
+      if (response.headersSent) response.destroy();
+      else sendAnswer(response, refusalAnswer(error), request.method === "HEAD");
+    }
   }
 
   #sweep(): void {

@@ -10,13 +10,15 @@ import { type ReplicaApi, ReplicaError } from "./replica-api.ts";
 interface Situation {
   readonly disk?: Partial<DiskReport>;
   readonly joint?: boolean;
+  readonly isResetting?: boolean;
   /** Of members 2 and above, all voters. Undefined: the member does not answer. */
   readonly hasRoom: readonly (boolean | undefined)[];
   readonly unfit?: MemberId;
 }
 
 /** Returns the members that were asked to lead, by a leader with id 1. */
-async function successors({ disk, joint = false, hasRoom, unfit }: Situation): Promise<readonly MemberId[]> {
+async function successors(situation: Situation): Promise<readonly MemberId[]> {
+  const { disk, joint = false, isResetting = false, hasRoom, unfit } = situation;
   const ids = hasRoom.map((_, at) => BigInt(at + 2));
   const members = [1n, ...ids].map((id) => ({ id, peerUrl: `${id}`, kind: "voter" }));
   const transferLeadership = vi.fn(async (target: MemberId) => {
@@ -24,7 +26,10 @@ async function successors({ disk, joint = false, hasRoom, unfit }: Situation): P
   });
   const api = {
     identity: () => ({ memberId: 1n }),
-    status: () => ({ role: "leader" }),
+    status: () => {
+      if (isResetting) throw new ReplicaError("not-ready", "the replica is being reset");
+      return { role: "leader" };
+    },
     listMembers: async () => ({ members, joint }),
     transferLeadership,
   };
@@ -59,6 +64,7 @@ test.each<[why: string, situation: Situation]>([
   ["more puts would fill the disks of a majority", { hasRoom: [true, false] }],
   ["too few members answer", { hasRoom: [true, undefined] }],
   ["members are being changed", { joint: true, hasRoom: [true, true] }],
+  ["it is being reset", { isResetting: true, hasRoom: [true, true] }],
 ])("it stays if %s", async (_, situation) => {
   expect(await successors(situation)).toEqual([]);
 });

@@ -47,8 +47,9 @@ export class LeaderWithRoom {
   async #check(): Promise<void> {
     const { api, disk } = this.#parts;
     const { state, reason } = disk.report;
-    if (state !== "low" || reason !== "disk" || api.status().role !== "leader") return;
+    if (state !== "low" || reason !== "disk") return;
     try {
+      if (api.status().role !== "leader") return;
       const deadlineMs = this.#parts.clock.nowMs() + CALL_MAX_MS;
       const listing = await api.listMembers({ deadlineMs, consistency: "serializable", minRevision: 0n });
       if (listing.joint) return;
@@ -56,7 +57,7 @@ export class LeaderWithRoom {
       const roomy = await this.#withRoom(voters);
       if (2 * roomy.length > voters.length) await this.#handOver(roomy);
     } catch (error) {
-      // This member no longer leads.
+      // This member no longer leads, or is being reset.
       if (!(error instanceof ReplicaError)) throw error;
     }
   }

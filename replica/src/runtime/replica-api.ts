@@ -289,6 +289,7 @@ export interface StateReads {
 export interface ReplicaApi {
   answerState(): AnswerState;
   identity(): Identity;
+  /** Throws ReplicaError not-ready during a reset. */
   status(): ReplicaStatus;
   /**
    * The reasons why the replica does not serve linearizable requests; empty if it does. A missing leader counts only

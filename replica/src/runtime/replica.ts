@@ -78,11 +78,11 @@ export class Replica implements ReplicaApi, StateReads {
   }
 
   answerState(): AnswerState {
-    const { memberId, clusterId } = this.#lifecycle.directory.identity;
+    const { memberId, clusterId } = this.#lifecycle.identity();
     const member = this.#lifecycle.member;
     const leaderId = member?.leader ?? NO_MEMBER;
     return {
-      clusterId: clusterId ?? 0n,
+      clusterId,
       memberId,
       leaderId,
       leaderClientUrl: member?.record(leaderId)?.clientUrl ?? "",
