@@ -112,12 +112,12 @@ export class Replica implements ReplicaApi, StateReads {
    * A full disk does not make the replica unready, because it still serves reads and the deletes that free space (B11).
    * Neither does an election, which would make all replicas unready at once (C4).
    */
-  isLongCutOff(): boolean {
-    return this.#lifecycle.member?.readiness.isLongCutOff ?? false;
-  }
-
   readiness(): readonly string[] {
     return this.#notServing("long");
+  }
+
+  isLongCutOff(): boolean {
+    return this.#lifecycle.member?.readiness.isLongCutOff ?? false;
   }
 
   get #isDiskRefused(): boolean {
