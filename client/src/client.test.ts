@@ -372,6 +372,24 @@ describe("the leader", () => {
     await expect(Promise.all(all)).resolves.toHaveLength(3);
   });
 
+  test.each([Reason.MEMBER_REMOVED, Reason.NOT_INITIALIZED])(
+    "the last answers of a replica that is no member do not hide that there is no leader (reason %i)",
+    async (reason) => {
+      let attempts = 0;
+      const operation = () =>
+        operationError(attempts++ === 0 ? Reason.NO_LEADER : reason, Outcome.NOT_APPLIED);
+      const client = clientOf([await replica({ operation })]);
+      const failure = (): Promise<unknown> => {
+        attempts = 0;
+        return client.put("a", "1", { timeoutMs: 300 }).catch((thrown: unknown) => thrown);
+      };
+      await expect.poll(failure).toMatchObject({
+        message: expect.stringContaining("an earlier attempt failed"),
+        cause: { reason: "no-leader" },
+      });
+    },
+  );
+
   test("an error that names the leader redirects the call", async () => {
     const store = new FakeStore();
     const leader = await replica({}, store);

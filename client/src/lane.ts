@@ -15,7 +15,7 @@ import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry, endsSession, previousFailureText, writeAdvice } from "./retry.ts";
+import { decideRetry, endsSession, errorToKeep, previousFailureText, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
@@ -315,7 +315,7 @@ export class Lane {
       remainingMs: pending.deadlineMs - nowMs,
       random: Math.random(),
     });
-    pending.previous = error;
+    pending.previous = errorToKeep(pending.previous, error);
     if (write && !renumbered && error.applied === "maybe") pending.doubtful = true;
     if (decision.type === "fail") pending.reject(decision.error);
     else setTimeout(() => this.#enqueue(pending), decision.afterMs);

@@ -27,7 +27,7 @@ export class PendingOperation {
   attempts = 0;
   /** The number of attempts that ended without an answer in time. */
   timeouts = 0;
-  /** The error of the previous attempt. */
+  /** The error of an earlier attempt, for the final message. */
   previous: AttemptError | undefined;
   sent = false;
   /** An earlier attempt may have been applied. */

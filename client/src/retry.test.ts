@@ -17,7 +17,7 @@ test("a timeout of the last attempt does not hide why the connection failed befo
   const previous = new AttemptError("unavailable", "use an https URL", { applied: "no" });
   const error = new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
   const times = { attempts: 3, elapsedMs: 2_000, remainingMs: 0, random: 0.5 };
-  const message = expect.stringContaining("no answer; the previous attempt failed: use an https URL");
+  const message = expect.stringContaining("no answer; an earlier attempt failed: use an https URL");
   expect(decideRetry({ write: true, error, previous, ...times })).toMatchObject({
     error: { message, outcome: "unknown", cause: previous },
   });

@@ -16,6 +16,9 @@ const passing: ReadonlySet<Reason> = new Set<Reason>([
   "outcome-unknown",
 ]);
 
+/** Answers of a replica that is no member. They don't say why the cluster fails. */
+const ofOutsider: ReadonlySet<Reason> = new Set<Reason>(["not-initialized", "member-removed"]);
+
 /** Limits of a single request. Waiting does not help. */
 const lastingLimits: ReadonlySet<string | undefined> = new Set([
   "delete_max_keys",
@@ -66,7 +69,7 @@ export type RetryDecision =
 export interface Attempt {
   readonly write: boolean;
   readonly error: AttemptError;
-  /** The error of the previous attempt. */
+  /** The error of an earlier attempt, as {@link errorToKeep} chooses it. */
   readonly previous?: AttemptError | undefined;
   /** The write has a sequence number in a session, so it is applied only once, however often it is sent. */
   readonly once?: boolean;
@@ -131,7 +134,8 @@ function finalError(attempt: Attempt): RstoreError {
     ? "the client's session has ended, and the write was not applied"
     : error.message;
   // The last attempt may have had too little time to fail in the same way.
-  const hidesCause = error.reason === "deadline-exceeded" && previous?.reason === "unavailable";
+  const isCutShort = error.reason === "deadline-exceeded" && previous?.reason === "unavailable";
+  const hidesCause = isCutShort || errorToKeep(previous, error) !== error;
   const before = hidesCause ? previousFailureText(previous) : "";
   return new RstoreError(error.reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
@@ -140,7 +144,13 @@ function finalError(attempt: Attempt): RstoreError {
   });
 }
 
-/** Continues the message of a timeout. */
+/** The error that the next attempt gets as `previous`: the last one, unless it only says that its replica is no member. */
+export function errorToKeep(previous: AttemptError | undefined, error: AttemptError): AttemptError {
+  const saysLess = previous !== undefined && ofOutsider.has(error.reason) && !ofOutsider.has(previous.reason);
+  return saysLess ? previous : error;
+}
+
+/** Continues a message that does not name the cause. */
 export function previousFailureText(previous: AttemptError | undefined): string {
-  return previous === undefined ? "" : `; the previous attempt failed: ${previous.message}`;
+  return previous === undefined ? "" : `; an earlier attempt failed: ${previous.message}`;
 }

@@ -13,7 +13,7 @@ import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry } from "./retry.ts";
+import { decideRetry, errorToKeep } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import type { CallSpan, ClientTracing, RequestSpan } from "./tracing/types.ts";
 import type { Send } from "./transport.ts";
@@ -147,7 +147,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;
-      previous = error;
+      previous = errorToKeep(previous, error);
       doubtful ||= error.applied === "maybe";
       await new Promise((resolve) => setTimeout(resolve, decision.afterMs));
     }

@@ -26,7 +26,7 @@ it("a revision that is not reached is not reported as a missing majority", () =>
 
 it("a timeout after a refused connection is not reported as a missing majority", () => {
   const message =
-    "no answer within 2000 ms; the previous attempt failed: this port requires TLS: use an https URL";
+    "no answer within 2000 ms; an earlier attempt failed: this port requires TLS: use an https URL";
   expect(adviceFrom(new RstoreError("deadline-exceeded", message))).toMatch(/change the URL/);
   const cause = Object.assign(new Error("expired"), { code: "CERT_HAS_EXPIRED" });
   expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer", { cause }))).toMatch(/new certificate/);
