@@ -94,10 +94,8 @@ async function run(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
     const beganMs = performance.now();
     log.record("replica.stopping", { why });
     if (config.leave && why === "SIGTERM") await replica.leave();
-    setTimeout(
-      () => end(new Error(`the replica did not stop within ${STOP_DEADLINE_MS} ms`), log),
-      STOP_DEADLINE_MS,
-    ).unref();
+    const late = `the replica did not stop within ${STOP_DEADLINE_MS} ms: check whether its disk hangs (dmesg)`;
+    setTimeout(() => end(new Error(late), log), STOP_DEADLINE_MS).unref();
     replica.stop().then(
       () => {
         log.record("replica.stopped", { tookMs: performance.now() - beganMs });

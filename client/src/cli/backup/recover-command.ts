@@ -112,7 +112,8 @@ async function interruptionError(io: CliIo, { folder, aside }: InterruptedRecove
     `the recovery of ${folder} was interrupted, and the data is in ${besides(folder)}: finish it with \`rstore recover ${shellWord(folder)} --in-place --confirm ${planId}\``;
   const message = await inspect(io, aside).then(
     (survivor) => advice(recoveryPlanId(survivor)),
-    (error: Error) => `${advice("PLAN")}. The plan's id can't be read: ${error.message}`,
+    (error: Error) =>
+      `${advice("PLAN")}. PLAN is the id that the first run had. It can't be read now: ${error.message}`,
   );
   return new CliError(exitCodes.error, message);
 }
