@@ -36,6 +36,8 @@ export async function answerCall<Response>(
   try {
     return await run(deadlineMs, call === undefined ? { deadlineMs } : callOptions(deadlineMs, call.request));
   } catch (thrown) {
+    // A call that waits, such as one for a lock, ends like this when its caller disconnects.
+    if (context.signal.aborted && thrown === context.signal.reason) throw thrown;
     const to = { log: options.log, request: call?.request };
     throw connectErrorFromThrown(thrown, context.method.name, to, errorFrom);
   }
