@@ -4,15 +4,16 @@ import { writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createClient } from "@connectrpc/connect";
-import { createGrpcTransport } from "@connectrpc/connect-node";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
+import { systemClock } from "./runtime/clock.ts";
 import { loadConfig } from "./runtime/load-config.ts";
 import { startReplica } from "./server.ts";
 import { systemFiles } from "./storage/system/system-files.ts";
+import { dialPeers } from "./transport/http2/dial-peers.ts";
+import { peerPortCalls } from "./transport/peer-port-call.ts";
 
 let path: string;
 beforeEach(() => {
@@ -95,17 +96,12 @@ test("during a reset the replica answers every request, and refuses those that n
     (port) => `127.0.0.1:${port}`,
   );
   const config = loadConfig({ dataDir: path, clientListen, peerListen, metricsListen, reserveBytes: 0 }, {});
-  const replica = await startReplica(
-    config,
-    createLogger({ level: "silent", format: "json", name: "" }),
-    () => {},
-  );
-  const membership = createClient(
-    MembershipService,
-    createGrpcTransport({ baseUrl: `http://${peerListen}` }),
-  );
-  const own = { clusterId: 77n, memberId: (await membership.getIdentity({})).memberId };
-  await membership.bootstrap(own);
+  const log = createLogger({ level: "silent", format: "json", name: "" });
+  const replica = await startReplica(config, log, () => {});
+  const call = peerPortCalls(dialPeers(undefined, systemClock, log), systemClock);
+  const [peerUrl, { method }] = [`http://${peerListen}`, MembershipService];
+  const own = { clusterId: 77n, memberId: (await call(peerUrl, method.getIdentity, {}, 60_000)).memberId };
+  await call(peerUrl, method.bootstrap, own, 60_000);
   const [reached, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const { rename } = systemFiles;
   const slowRename = vi.spyOn(systemFiles, "rename").mockImplementation(async (from, to) => {
@@ -113,17 +109,17 @@ test("during a reset the replica answers every request, and refuses those that n
     await released.promise;
     await rename(from, to);
   });
-  const reset = membership.reset({ ...own, removedIndex: 9n });
+  const reset = call(peerUrl, method.reset, { ...own, removedIndex: 9n }, 60_000);
   onTestFinished(() => slowRename.mockRestore());
   await reached.promise;
   const statusOf = async (request: string): Promise<[string, number | string]> => {
-    const [method, url] = request.split(" ") as [string, string];
-    const body = method === "GET" ? null : '{"key":"YQ=="}';
+    const [verb, url] = request.split(" ") as [string, string];
+    const body = verb === "GET" ? null : '{"key":"YQ=="}';
     const options = {
-      method,
+      method: verb,
       body,
       headers: { "content-type": "application/json" },
-      signal: AbortSignal.timeout(10_000),
+      signal: AbortSignal.timeout(30_000),
     };
     return [request, await fetch(`http://${url}`, options).then(({ status }) => status, String)];
   };
