@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { answerAhead } from "./answer-ahead.ts";
 
@@ -42,4 +43,22 @@ it("ends with the first answer that fails", async () => {
   );
   expect(await answers.next()).toMatchObject({ value: 0 });
   await expect(answers.next()).rejects.toThrow("no leader");
+});
+
+it("reports a request that can't be read when its turn comes, also if the limit is reached", async () => {
+  const failed = Promise.withResolvers<void>();
+  async function* requests() {
+    yield 0;
+    failed.resolve();
+    throw new Error("malformed");
+  }
+  const answer = Promise.withResolvers<number>();
+  const answers = answerAhead(requests(), () => answer.promise, 1);
+  const first = answers.next();
+  await failed.promise;
+  // A rejection that has no handler by the next turn would end the replica. It fails this test run.
+  await setImmediate();
+  answer.resolve(0);
+  expect(await first).toMatchObject({ value: 0 });
+  await expect(answers.next()).rejects.toThrow("malformed");
 });

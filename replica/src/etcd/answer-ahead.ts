@@ -31,10 +31,11 @@ export async function* answerAhead<Request, Answer>(
       } else if (event.request.done === true) next = undefined;
       else {
         const started = answer(event.request.value);
-        // It is reported when its turn comes.
-        started.catch(() => {});
         begun.push(started);
         next = iterator.next();
+        // Their errors are reported when their turn comes.
+        started.catch(() => {});
+        next.catch(() => {});
       }
     }
   } finally {
