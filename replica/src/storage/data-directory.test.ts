@@ -118,6 +118,12 @@ describe("unusable directories", () => {
     await expect(openTest(at("file", "below"))).rejects.toMatchObject({ reason: "directoryUnusable" });
   });
 
+  it("does not take the log for damaged if its lock table can't be created", async () => {
+    await (await openTest(at())).close();
+    mkdirSync(at("raft", "data.mdb-lock"));
+    await expect(openTest(at())).rejects.toMatchObject({ reason: "directoryUnusable" });
+  });
+
   it("refuses a read-only file system (B11)", async ({ skip }) => {
     const mounted = mountReadOnly(at());
     if (!mounted) return skip("needs root to mount: not run");

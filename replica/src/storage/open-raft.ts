@@ -107,7 +107,9 @@ export async function openRaft(context: OpenContext, found: KnownSuperblock): Pr
   try {
     environment = openEnvironment(context, "raft", layout.raftFile);
   } catch (cause) {
-    if (fresh || cause instanceof FatalError) throw cause;
+    // A call to the file system that fails, as on a full disk, says nothing about the contents of the file.
+    const isOfFileSystem = (cause as NodeJS.ErrnoException).syscall !== undefined;
+    if (fresh || isOfFileSystem || cause instanceof FatalError) throw cause;
     throw corrupt(`the data file cannot be opened (${(cause as Error).message})`, cause);
   }
   try {

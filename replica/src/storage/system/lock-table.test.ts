@@ -50,11 +50,16 @@ it("the lock table is complete before it is opened, and is removed afterwards", 
   expect([...readdirSync(folder), ...readdirSync(memory)]).toEqual(["memory"]);
 });
 
-it("LMDB creates the lock table beside the data if the folder in memory does not exist", () => {
+it("the lock table is beside the data if the folder in memory does not exist", () => {
   const seen = withLockTableInMemory(
     join(folder, "data.mdb"),
     () => existsSync(join(folder, "data.mdb-lock")),
     join(folder, "missing"),
   );
-  expect(seen).toBe(false);
+  expect(seen).toBe(true);
+});
+
+it("LMDB is not called if the lock table can't be created, because it would crash", () => {
+  const open = () => expect.unreachable();
+  expect(() => withLockTableInMemory(join(folder, "missing", "data.mdb"), open)).toThrow("ENOENT");
 });

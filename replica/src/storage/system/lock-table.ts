@@ -16,6 +16,8 @@ export function withLockTableInMemory<T>(file: string, open: () => T, memory = M
   const link = `${file}-lock`;
   rmSync(link, { force: true });
   const folder = linkTable(link, memory);
+  // lmdb-js ends the process with SIGSEGV if it can't create the table, as on a disk without free inodes.
+  if (folder === undefined) writeFileSync(link, "", { mode: 0o600 });
   try {
     return open();
   } finally {
