@@ -1,4 +1,4 @@
-import { closeSync, fsyncSync, openSync, renameSync, writeSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { readTextFile } from "@rstore/proto/program/text-file";
 
@@ -7,7 +7,7 @@ export function writeFileDurably(path: string, text: string, mode = 0o666): void
   const temporary = `${path}.new`;
   const descriptor = openSync(temporary, "w", mode);
   try {
-    writeSync(descriptor, text);
+    writeFileSync(descriptor, text);
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
