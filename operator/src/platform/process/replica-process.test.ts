@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -100,4 +100,15 @@ test("a replica is not restarted on another directory (B1)", async () => {
   makeClaim(join(folder, "replica-0"));
   await poll(() => notes.at(-1)).toBe("stays down: its data directory is gone");
   expect([replica.isRunning, replica.waiting]).toEqual([false, "Unschedulable"]);
+});
+
+test("a restart is retried while the data directory can't be read", async () => {
+  const replica = start("process.exit(1)");
+  const claim = join(folder, "replica-0", "claim");
+  rmSync(claim);
+  mkdirSync(claim);
+  await poll(() => notes[1]).toMatch(/^can't be started: EISDIR.*; restart in 0.5 s$/);
+  rmSync(claim, { recursive: true });
+  writeFileSync(claim, replica.claimUid);
+  await poll(() => notes.at(-1)).toMatch(/^ended with exit code 1/);
 });

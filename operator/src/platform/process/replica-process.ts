@@ -192,6 +192,15 @@ export class ReplicaProcess {
     this.#waiting = this.#failures < crashLoopFailures ? "Starting" : "CrashLoop";
     const delayMs = Math.min(backoffMaxMs, backoffFirstMs * 2 ** (this.#failures - 1));
     onNote(`${how}; restart in ${delayMs / 1_000} s`);
-    this.#restart = setTimeout(() => this.#spawn(), delayMs);
+    this.#restart = setTimeout(() => this.#spawnAgain(), delayMs);
+  }
+
+  /** The disk that ended the replica may fail here, too. An uncaught error would end all replicas. */
+  #spawnAgain(): void {
+    try {
+      this.#spawn();
+    } catch (error) {
+      this.#failed(`can't be started: ${(error as Error).message}`, 0);
+    }
   }
 }
