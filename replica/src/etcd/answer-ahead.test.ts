@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { answerAhead } from "./answer-ahead.ts";
 
@@ -57,7 +56,7 @@ it("reports a request that can't be read when its turn comes, also if the limit 
   const first = answers.next();
   await failed.promise;
   // A rejection that has no handler by the next turn would end the replica. It fails this test run.
-  await setImmediate();
+  await new Promise((resolve) => setImmediate(resolve));
   answer.resolve(0);
   expect(await first).toMatchObject({ value: 0 });
   await expect(answers.next()).rejects.toThrow("malformed");
