@@ -55,6 +55,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
     const once = [
       "replica.hidden",
       "replica.leave.failed",
+      "replica.lines.lost",
       "replica.removed",
       "replica.reset",
       "storage.repaired",

@@ -17,6 +17,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "replica.reset": "process",
   "replica.stopping": "process",
   "replica.stopped": null,
+  "replica.lines.lost": "problem",
   "replica.fatal": "process",
   "problem.raised": "problem",
   "problem.cleared": "problem",

@@ -114,6 +114,14 @@ export const processMessages = defineMessages({
     meaning: "Everything is on disk and the ports are closed. The process ends with code 0.",
     action: NOTHING_TO_DO,
   },
+  "replica.lines.lost": {
+    level: "error",
+    text: "{lines} lines of this log are lost, because standard output could not be written",
+    fields: { lines: "the number of lost lines" },
+    meaning:
+      "The replica went on serving. It kept the first 4 MiB of lines, and dropped later ones, also those of the audit log.",
+    action: "Make room on the disk that standard output is written to.",
+  },
   "replica.fatal": {
     level: "fatal",
     text: "ends with code {exitCode}: {message}",
