@@ -1,5 +1,7 @@
 import { formatId } from "@rstore/proto/words/ids";
+import { FatalError } from "../errors.ts";
 import type { MemberId } from "../raft/types.ts";
+import { diskReason } from "../storage/io-error.ts";
 import { layoutOf } from "../storage/layout.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
 
@@ -13,8 +15,14 @@ export class LeftMark {
     this.#path = layoutOf(directory).leftMark;
   }
 
+  /** Throws a FatalError if the disk refuses the mark. */
   write(member: MemberId): void {
-    this.#files.writeFileDurably(this.#path, formatId(member));
+    try {
+      this.#files.writeFileDurably(this.#path, formatId(member));
+    } catch (cause) {
+      const message = `the member has left its cluster, but can't record that it did so by itself (${(cause as Error).message}): it joins again only after "rstore reset"`;
+      throw new FatalError(diskReason(cause) ?? "diskFailed", message, { cause });
+    }
   }
 
   /** Compares the id, because a crash after a reset leaves the mark of the member before it. */
