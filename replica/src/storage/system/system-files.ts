@@ -1,4 +1,4 @@
-import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from "node:fs";
+import { closeSync, constants, fsyncSync, openSync, readSync, writeFileSync } from "node:fs";
 import {
   type FileHandle,
   open,
@@ -100,7 +100,7 @@ export const systemFiles: FileSystem = {
   },
   writeFileDurably(path, data) {
     const file = openSync(path, "w", fileMode);
-    writeSync(file, data);
+    writeFileSync(file, data);
     fsyncSync(file);
     closeSync(file);
     const folder = openSync(dirname(path), "r");
