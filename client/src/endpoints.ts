@@ -193,7 +193,7 @@ export class Endpoints {
     endpoint.restUntilMs = nowMs + Math.min(restMaxMs, restFirstMs * 2 ** Math.min(endpoint.failures - 1, 8));
   }
 
-  /** A stream has waited at this endpoint, and then failed. */
+  /** Records that a stream has waited at this endpoint and then failed, so that new streams avoid the endpoint. */
   delayedStream(endpoint: Endpoint, nowMs: number): void {
     endpoint.streamRestUntilMs = nowMs + streamRestMs;
   }

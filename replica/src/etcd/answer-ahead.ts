@@ -1,6 +1,6 @@
 /**
  * Returns the answers in the order of the requests. Up to `aheadMax` requests are in progress at the same time. The first
- * failed answer ends the stream. So does `signal`, with its reason.
+ * failed answer ends the stream with its error. An abort of `signal` ends the stream with the reason of the abort.
  */
 export async function* answerAhead<Request, Answer>(
   requests: AsyncIterable<Request>,

@@ -7,6 +7,8 @@ import { revisionRefusalError } from "./long-reads.ts";
 import { type HistoryCursor, ReplicaError } from "./replica-api.ts";
 import type { StateMachine } from "./state-machine.ts";
 
+type Visit = Parameters<HistoryCursor["step"]>[0];
+
 interface HistoryReaderParts {
   readonly machine: Pick<StateMachine, "store" | "holdHistory">;
   /** Whether the disk is so full that compacted history must be removed. */
@@ -46,7 +48,7 @@ export class HistoryReader implements HistoryCursor {
     });
   }
 
-  step(visit: (main: number, sub: number, record: Uint8Array) => void): boolean {
+  step(visit: Visit): boolean {
     this.#refuse();
     try {
       return this.#visitStep(visit);
@@ -55,7 +57,7 @@ export class HistoryReader implements HistoryCursor {
     }
   }
 
-  #visitStep(visit: (main: number, sub: number, record: Uint8Array) => void): boolean {
+  #visitStep(visit: Visit): boolean {
     const { backupStepMaxKeys: maxRecords, backupStepMaxBytes: maxBytes } = this.#parts.limits;
     const meter = new StepMeter({ maxRecords, maxBytes });
     const through = Number(this.revision);
