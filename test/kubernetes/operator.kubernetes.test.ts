@@ -48,6 +48,9 @@ afterAll(() => world?.stop(), 60_000);
 /** Each store has its own namespace, so that several tests can run at the same time. */
 const options = { timeout: 600_000, concurrent: true };
 
+/** For tests that take a store through many changes while operators are killed. Each change has a deadline of its own. */
+const longOptions = { ...options, timeout: 1_200_000 };
+
 describe("the chart", options, () => {
   it("passes helm lint", lintsClean);
 
@@ -146,13 +149,13 @@ describe("an operator with the rights from the chart", options, () => {
   it("writes nothing after it was frozen past its lease (E17)", () => handsOverFromTheFrozen(world));
 });
 
-describe("an operator with a bad connection to the API server", options, () => {
+describe("an operator with a bad connection to the API server", longOptions, () => {
   it("deletes no member's claim when it starts with an old state (E1, E2)", () => seesThePast(world));
 
   it("copes with calls that are refused, lost or never answered", () => getsThroughFaults(world));
 });
 
-describe("a store whose operators are killed at each change (E3)", options, () => {
+describe("a store whose operators are killed at each change (E3)", longOptions, () => {
   it.each(sample(moments, 1))("is created, scaled, repaired and deleted when they die %s", (moment) =>
     survivesItsOperators(world, moment),
   );
