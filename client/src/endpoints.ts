@@ -26,7 +26,7 @@ export interface Endpoint {
   failure: unknown;
   /** Other endpoints are preferred until this time on the clock of performance.now(). */
   restUntilMs: number;
-  /** New streams prefer other endpoints until this time. An answer does not end it: a member whose disk hangs answers. */
+  /** New streams avoid this endpoint until this time, even if it answers: a member whose disk hangs still answers. */
   streamRestUntilMs: number;
 }
 

@@ -150,7 +150,7 @@ export function errorToKeep(previous: AttemptError | undefined, error: AttemptEr
   return saysLess ? previous : error;
 }
 
-/** Continues a message that does not name the cause. */
+/** Text to append to an error message, with the failure of an earlier attempt; empty if there was none. */
 export function previousFailureText(previous: AttemptError | undefined): string {
   return previous === undefined ? "" : `; an earlier attempt failed: ${previous.message}`;
 }

@@ -25,7 +25,7 @@ describe("a log on a full disk", () => {
     expect(disk.text).toMatch(/stopping: first.*stopping: second.*stopping: third/s);
   });
 
-  it("keeps a limited number of lines, and reports how many it has lost", () => {
+  it("drops lines above its limit, and later logs their number", () => {
     const disk = outputOnFullDisk();
     const log = createLogger({ level: "info", format: "json", name: "a" });
     for (let line = 1; line <= 3000; line++) {

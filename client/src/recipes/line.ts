@@ -133,7 +133,7 @@ export async function takeTurn<T>(
       try {
         return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
       } catch (error) {
-        // A client that waits for another one outlasts an outage, because it may have to take over after it.
+        // A waiting client retries during an outage, because the holder may be gone when the store is back.
         if (!(isWaiting && error instanceof RstoreError && passes(error))) throw error;
         await pause(waitAgainMs, either);
       }

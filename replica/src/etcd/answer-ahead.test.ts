@@ -44,7 +44,7 @@ it("ends with the first answer that fails", async () => {
   await expect(answers.next()).rejects.toThrow("no leader");
 });
 
-it("reports a request that can't be read when its turn comes, also if the limit is reached", async () => {
+it("reports a malformed request after the earlier answers, also while no further request may start", async () => {
   const failed = Promise.withResolvers<void>();
   async function* requests() {
     yield 0;

@@ -33,7 +33,7 @@ export async function* answerAhead<Request, Answer>(
         const started = answer(event.request.value);
         begun.push(started);
         next = iterator.next();
-        // Their errors are reported when their turn comes.
+        // Both promises are awaited later, which reports their errors. An unhandled rejection would end the process.
         started.catch(() => {});
         next.catch(() => {});
       }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { writeFileDurably } from "./durable-file.ts";
 
-test("a file keeps its contents if only a part of the new ones fits", () => {
+test("a file keeps its old contents if a write is cut short", () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-durable-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const path = join(folder, "file");

@@ -82,7 +82,7 @@ export function buildBackupDeployment(
     spec: {
       replicas: 1,
       revisionHistoryLimit: 1,
-      // `Recreate` would wait until all old pods have ended. One on a lost node never does, and backups would stop.
+      // `Recreate` waits until all old pods have ended. A pod on a lost node never ends, so backups would stop.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       selector: { matchLabels: backupLabels(store) },
       template: {
