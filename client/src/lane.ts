@@ -15,7 +15,7 @@ import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry, endsSession, errorToKeep, previousFailureText, writeAdvice } from "./retry.ts";
+import { decideRetry, earlierFailureText, endsSession, errorToKeep, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
@@ -306,7 +306,7 @@ export class Lane {
     const decision = decideRetry({
       write,
       error,
-      previous: pending.previous,
+      earlierError: pending.earlierError,
       once: pending.write !== undefined,
       doubtful: pending.doubtful,
       renumbered,
@@ -315,7 +315,7 @@ export class Lane {
       remainingMs: pending.deadlineMs - nowMs,
       random: Math.random(),
     });
-    pending.previous = errorToKeep(pending.previous, error);
+    pending.earlierError = errorToKeep(pending.earlierError, error);
     if (write && !renumbered && error.applied === "maybe") pending.doubtful = true;
     if (decision.type === "fail") pending.reject(decision.error);
     else setTimeout(() => this.#enqueue(pending), decision.afterMs);
@@ -347,8 +347,8 @@ export class Lane {
   #expireIfDue(pending: PendingOperation): void {
     if (pending.settled || pending.deadlineMs > performance.now()) return;
     const elapsed = Math.round(performance.now() - pending.beganMs);
-    const message = `no answer within ${elapsed} ms${previousFailureText(pending.previous)}`;
-    pending.reject(this.#unanswered(pending, "deadline-exceeded", message, pending.previous));
+    const message = `no answer within ${elapsed} ms${earlierFailureText(pending.earlierError)}`;
+    pending.reject(this.#unanswered(pending, "deadline-exceeded", message, pending.earlierError));
   }
 }
 

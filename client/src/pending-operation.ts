@@ -28,7 +28,7 @@ export class PendingOperation {
   /** The number of attempts that ended without an answer in time. */
   timeouts = 0;
   /** The error of an earlier attempt, for the final message. */
-  previous: AttemptError | undefined;
+  earlierError: AttemptError | undefined;
   sent = false;
   /** An earlier attempt may have been applied. */
   doubtful = false;

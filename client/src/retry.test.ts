@@ -14,12 +14,12 @@ test("an election is a temporary failure; a failed compare is not", () => {
 });
 
 test("a timeout of the last attempt does not hide why the connection failed before", () => {
-  const previous = new AttemptError("unavailable", "use an https URL", { applied: "no" });
+  const earlierError = new AttemptError("unavailable", "use an https URL", { applied: "no" });
   const error = new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
   const times = { attempts: 3, elapsedMs: 2_000, remainingMs: 0, random: 0.5 };
   const message = expect.stringContaining("no answer; an earlier attempt failed: use an https URL");
-  expect(decideRetry({ write: true, error, previous, ...times })).toMatchObject({
-    error: { message, outcome: "unknown", cause: previous },
+  expect(decideRetry({ write: true, error, earlierError, ...times })).toMatchObject({
+    error: { message, outcome: "unknown", cause: earlierError },
   });
 });
 

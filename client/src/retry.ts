@@ -70,7 +70,7 @@ export interface Attempt {
   readonly write: boolean;
   readonly error: AttemptError;
   /** The error of an earlier attempt, as {@link errorToKeep} chooses it. */
-  readonly previous?: AttemptError | undefined;
+  readonly earlierError?: AttemptError | undefined;
   /** The write has a sequence number in a session, so it is applied only once, however often it is sent. */
   readonly once?: boolean;
   /** An earlier attempt of the write may have been applied. */
@@ -121,7 +121,14 @@ export function backoffMs(attempts: number, random: number): number {
 }
 
 function finalError(attempt: Attempt): RstoreError {
-  const { error, previous, attempts, elapsedMs, renumbered = false, unknownAdvice = writeAdvice } = attempt;
+  const {
+    error,
+    earlierError,
+    attempts,
+    elapsedMs,
+    renumbered = false,
+    unknownAdvice = writeAdvice,
+  } = attempt;
   // Changes that are retried like reads, such as new leases, can have an unknown outcome, too.
   const saysUnknown = error.reason === "outcome-unknown";
   const unknown = saysUnknown || mayBeApplied(attempt);
@@ -134,23 +141,24 @@ function finalError(attempt: Attempt): RstoreError {
     ? "the client's session has ended, and the write was not applied"
     : error.message;
   // The last attempt may have had too little time to fail in the same way.
-  const isCutShort = error.reason === "deadline-exceeded" && previous?.reason === "unavailable";
-  const hidesCause = isCutShort || errorToKeep(previous, error) !== error;
-  const before = hidesCause ? previousFailureText(previous) : "";
+  const isCutShort = error.reason === "deadline-exceeded" && earlierError?.reason === "unavailable";
+  const hidesCause = isCutShort || errorToKeep(earlierError, error) !== error;
+  const before = hidesCause ? earlierFailureText(earlierError) : "";
   return new RstoreError(error.reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
     facts: error.facts,
-    cause: hidesCause ? previous : error,
+    cause: hidesCause ? earlierError : error,
   });
 }
 
-/** The error that the next attempt gets as `previous`: the last one, unless it only says that its replica is no member. */
-export function errorToKeep(previous: AttemptError | undefined, error: AttemptError): AttemptError {
-  const saysLess = previous !== undefined && ofOutsider.has(error.reason) && !ofOutsider.has(previous.reason);
-  return saysLess ? previous : error;
+/** The error to keep for the next attempt: the last one, unless it only says that its replica is no member. */
+export function errorToKeep(earlierError: AttemptError | undefined, error: AttemptError): AttemptError {
+  const saysLess =
+    earlierError !== undefined && ofOutsider.has(error.reason) && !ofOutsider.has(earlierError.reason);
+  return saysLess ? earlierError : error;
 }
 
 /** Text to append to an error message, with the failure of an earlier attempt; empty if there was none. */
-export function previousFailureText(previous: AttemptError | undefined): string {
-  return previous === undefined ? "" : `; an earlier attempt failed: ${previous.message}`;
+export function earlierFailureText(earlierError: AttemptError | undefined): string {
+  return earlierError === undefined ? "" : `; an earlier attempt failed: ${earlierError.message}`;
 }

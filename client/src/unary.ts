@@ -90,7 +90,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const deadlineMs = beganMs + options.timeoutMs;
   const isAllowed = (other: Endpoint): boolean => options.only !== true && other !== options.except;
   let doubtful = false;
-  let previous: AttemptError | undefined;
+  let earlierError: AttemptError | undefined;
   /** Why a member was not ready for a read. It says more than a timeout of the next attempt there. */
   let refusal: { readonly endpoint: Endpoint | undefined; readonly error: AttemptError } | undefined;
   for (let attempts = 1; ; attempts++) {
@@ -140,14 +140,14 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         doubtful,
         unknownAdvice: options.unknownAdvice,
         error: refusal?.error ?? error,
-        previous,
+        earlierError,
         attempts,
         elapsedMs: failedMs - beganMs,
         remainingMs: options.isRetried === false ? 0 : deadlineMs - failedMs,
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;
-      previous = errorToKeep(previous, error);
+      earlierError = errorToKeep(earlierError, error);
       doubtful ||= error.applied === "maybe";
       await new Promise((resolve) => setTimeout(resolve, decision.afterMs));
     }
