@@ -62,18 +62,22 @@ export class LocalSnapshots implements SnapshotSource {
   }
 
   create(): Promise<SnapshotDescription> {
-    this.#creating ??= this.#create().finally(() => {
+    if (this.#creating) return this.#creating;
+    const environment = this.#environment();
+    // A former leader may install a snapshot meanwhile, which closes this environment.
+    const release = environment.use();
+    this.#creating = this.#create(environment).finally(() => {
+      release();
       this.#creating = undefined;
     });
     return this.#creating;
   }
 
-  async #create(): Promise<SnapshotDescription> {
+  async #create(environment: Environment): Promise<SnapshotDescription> {
     const { layout, machine, options } = this.#context;
     const { files } = machine;
     const step = options.faults?.atStep ?? (() => {});
-    await this.#verify(this.#environment());
-    const environment = this.#environment();
+    await this.#verify(environment);
     await requireSpace(this.#context, environment.usage().usedBytes, "a snapshot");
     const snapshotId = Buffer.from(options.randomBytes(8)).toString("hex");
     const folder = join(layout.snapshots, snapshotId);
@@ -137,15 +141,10 @@ export class LocalSnapshots implements SnapshotSource {
    */
   async #verify(environment: Environment): Promise<void> {
     const { after = systemAfter } = this.#context.options;
-    const release = environment.use();
-    try {
-      const store = new StoreBackend(environment, { onScrubbed: () => undefined });
-      while (!store.scrubStep(verifiedAtOnce).passed) {
-        await new Promise<void>((resolve) => void after(1, resolve));
-        this.#proceed();
-      }
-    } finally {
-      release();
+    const store = new StoreBackend(environment, { onScrubbed: () => undefined });
+    while (!store.scrubStep(verifiedAtOnce).passed) {
+      await new Promise<void>((resolve) => void after(1, resolve));
+      this.#proceed();
     }
   }
 

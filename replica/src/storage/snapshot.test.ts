@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 import type { FatalError } from "../errors.ts";
@@ -215,6 +215,28 @@ describe("receiving and installing", () => {
     expect(follower.log.lastIndex()).toBe(502n);
     expect(String(follower.store.get("cur", Buffer.from("new")))).toBe("1");
     expect(follower.store.get("cur", Buffer.from("stale"))).toBeUndefined();
+  });
+
+  it("doesn't close a store of which a former leader still makes a snapshot", async () => {
+    await follower.close();
+    const begun = Promise.withResolvers<void>();
+    const installed = Promise.withResolvers<void>();
+    const makeFolder: Machine["files"]["makeFolder"] = async (folder) => {
+      if (dirname(folder) === path("follower/snapshots")) {
+        begun.resolve();
+        await installed.promise;
+      }
+      return systemMachine.files.makeFolder(folder);
+    };
+    const files = { ...systemMachine.files, makeFolder };
+    follower = await openTest(path("follower"), { machine: { ...systemMachine, files } });
+    await transfer(leader, follower, await leader.snapshots.create());
+    const creating = follower.snapshots.create();
+    await begun.promise;
+    await follower.install(await follower.incoming.finish());
+    installed.resolve();
+    expect((await creating).snapshot.index).toBe(5n);
+    expect(digest(follower.store)).toBe(digest(leader.store));
   });
 
   it("installs two that arrive close together (A16)", async () => {
