@@ -47,7 +47,6 @@ export class Lifecycle {
   #removing: { readonly index: bigint; readonly done: Promise<void> } | undefined;
   #leaving = false;
   #stopping = false;
-  #isClosed = false;
   /** Whether the old directory is closed and the new one is not open yet. */
   #resetting = false;
 
@@ -187,16 +186,11 @@ export class Lifecycle {
   }
 
   storeUsage(): StorageUsage {
-    return this.#hasClosedFiles ? { usedBytes: 0, fileBytes: 0 } : this.#directory.store.usage();
+    return this.#directory.store.usage();
   }
 
   logUsage(): StorageUsage {
-    return this.#hasClosedFiles ? { usedBytes: 0, fileBytes: 0 } : this.#directory.log.usage();
-  }
-
-  /** A check of the disk that began before a reset or a stop may ask for the usage afterwards. */
-  get #hasClosedFiles(): boolean {
-    return this.#resetting || this.#isClosed;
+    return this.#directory.log.usage();
   }
 
   get member(): Member | undefined {
@@ -397,7 +391,6 @@ export class Lifecycle {
   }
 
   close(): Promise<void> {
-    this.#isClosed = true;
     return this.#directory.close();
   }
 }

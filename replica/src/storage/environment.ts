@@ -108,8 +108,9 @@ export class Environment {
     return this.#engine.view();
   }
 
+  /** A check of the disk that began before `close` may ask for this afterwards. */
   usage(): StorageUsage {
-    return this.#engine.usage();
+    return this.#isClosed ? { usedBytes: 0, fileBytes: 0 } : this.#engine.usage();
   }
 
   /** Writes a compacted copy of the newest commit to a new file, without flushing it. */

@@ -43,20 +43,20 @@ export class LmdbLog implements LogMedium {
   }
 
   #read(index: bigint): LogRecord {
-    const { damaged, gate } = this.#environment.options;
+    const environment = this.#environment;
     const key = entryKey(index);
     let record: Buffer | undefined;
     try {
       record = this.#entries.get(key, this.#held?.view);
     } catch (cause) {
-      throw damaged(`entry ${index} cannot be read`, cause);
+      throw environment.damaged(`entry ${index} cannot be read`, cause);
     }
-    if (!record) throw damaged(`entry ${index} is missing`);
+    if (!record) throw environment.damaged(`entry ${index} is missing`);
     const decoded = decodeLogRecord(key, record);
     if (decoded === "format") {
-      throw gate.raise("unknownFormat", `raft/: entry ${index} has an unknown format`);
+      throw environment.options.gate.raise("unknownFormat", `raft/: entry ${index} has an unknown format`);
     }
-    if (decoded === "checksum") throw damaged(`entry ${index} does not match its checksum`);
+    if (decoded === "checksum") throw environment.damaged(`entry ${index} does not match its checksum`);
     return decoded;
   }
 
