@@ -5,6 +5,7 @@ import { isKnownToAll, neededVersion } from "../apply/operation-version.ts";
 import { planTxn, type TxnPlan } from "../apply/txn.ts";
 import type { KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
+import { FAILED_DISK_ADVICE } from "../storage/io-error.ts";
 import type { Clock } from "./clock.ts";
 import type { PeerCluster } from "./clusters-at.ts";
 import type { ReplicaConfig } from "./config.ts";
@@ -161,7 +162,7 @@ export class Replica implements ReplicaApi, StateReads {
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
     const advice = this.#parts.waitsForFiles?.()
       ? "too many files are open. Raise the limit of open files, or lower --connections-max"
-      : "look at the disk (dmesg)";
+      : FAILED_DISK_ADVICE;
     return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
   }
 

@@ -34,5 +34,7 @@ export function diskReason(error: unknown): "diskFull" | "diskFailed" | undefine
   return failedCodes.has(codeOf(error)) ? "diskFailed" : undefined;
 }
 
+export const FAILED_DISK_ADVICE = "look at the disk (dmesg)";
+
 /** A disk that refuses writes as full may still show free bytes. */
 export const FULL_DISK_ADVICE = "look at its space (df -h), its inodes (df -i) and this user's quota";

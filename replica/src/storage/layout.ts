@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { FatalError } from "../errors.ts";
-import { diskReason, FULL_DISK_ADVICE } from "./io-error.ts";
+import { diskReason, FAILED_DISK_ADVICE, FULL_DISK_ADVICE } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 
 export interface Layout {
@@ -76,7 +76,11 @@ export function unusable(directory: string, cause: unknown): FatalError {
   if (cause instanceof FatalError) return cause;
   const { message, code } = cause as NodeJS.ErrnoException;
   const reason = diskReason(cause) ?? "directoryUnusable";
-  const hint = reason === "diskFull" ? `the disk is full; ${FULL_DISK_ADVICE}` : adviceFor(code);
+  const hint = {
+    diskFull: `the disk is full; ${FULL_DISK_ADVICE}`,
+    diskFailed: FAILED_DISK_ADVICE,
+    directoryUnusable: adviceFor(code),
+  }[reason];
   return new FatalError(reason, `the data directory ${directory} cannot be used (${message}): ${hint}`, {
     cause,
   });

@@ -117,7 +117,31 @@ describe("log/", () => {
       return Promise.reject(Object.assign(new Error("EIO"), { code: "EIO" }));
     });
     onTestFinished(() => void spy.mockRestore());
-    await expect(open()).rejects.toMatchObject({ reason: "diskFailed" });
+    await expect(open()).rejects.toMatchObject({
+      reason: "diskFailed",
+      message: expect.stringMatching(/\(EIO\): look at the disk \(dmesg\)$/),
+    });
+  });
+
+  it("is not taken for damaged when a read fails, and opens again when the disk is back", async () => {
+    let failing = false;
+    const openLogFile: Machine["files"]["openLogFile"] = async (path) => {
+      const file = await systemMachine.files.openLogFile(path);
+      const { readNow } = file;
+      file.readNow = (into, position) => {
+        if (failing) throw Object.assign(new Error("EIO"), { code: "EIO" });
+        return readNow.call(file, into, position);
+      };
+      return file;
+    };
+    const fatal: FatalError[] = [];
+    const machine = { ...systemMachine, files: { ...systemMachine.files, openLogFile } };
+    const { log } = await open({ fatal, machine, logCacheMaxBytes: 1 });
+    failing = true;
+    expect(() => log.entries(70n, 71n, 1)).toThrow("of log/ cannot be read (EIO): look at the disk");
+    expect(fatal.map((error) => error.exitCode)).toEqual([75]);
+    await directory!.close();
+    expect((await open()).log.lastIndex()).toBe(120n);
   });
 
   it("loses segments that were left over", async () => {

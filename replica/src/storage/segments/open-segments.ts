@@ -153,8 +153,7 @@ function assemble({ options, gate }: OpenContext, maker: SegmentMaker, state: Se
     faults: options.faults ?? {},
     commitDeadlineMs: options.commitDeadlineMs ?? 30_000,
     after: options.after ?? systemAfter,
-    damaged: (what: string, cause?: unknown) =>
-      gate.raise("corruptLog", corruptLogMessage("log/", what), cause),
+    damaged: (what: string) => gate.raise("corruptLog", corruptLogMessage("log/", what)),
   };
   return new SegmentLog(parts, state);
 }

@@ -2,6 +2,7 @@ import { assert } from "../../assert.ts";
 import type { FatalError } from "../../errors.ts";
 import type { Entry } from "../../raft/types.ts";
 import { type GuardOptions, guardWrite, raiseWriteFailure } from "../guard-write.ts";
+import { FAILED_DISK_ADVICE } from "../io-error.ts";
 import type { LogChange, LogMark, LogMedium } from "../log-medium.types.ts";
 import type { BaseConfiguration, LogBounds } from "../log-state.ts";
 import type { StorageIdentity, StorageUsage } from "../types.ts";
@@ -29,7 +30,7 @@ export interface SegmentLogState {
 
 export interface SegmentLogOptions extends GuardOptions {
   readonly maker: SegmentMaker;
-  readonly damaged: (what: string, cause?: unknown) => FatalError;
+  readonly damaged: (what: string) => FatalError;
 }
 
 /** Space in each segment for its last frame. */
@@ -183,7 +184,9 @@ export class SegmentLog implements LogMedium {
     try {
       return window.subarray(0, file.readNow(window, at));
     } catch (cause) {
-      throw this.#options.damaged(`segment ${number} cannot be read`, cause);
+      // A volume that is out of reach fails in the same way as a bad sector. The next start reads the whole log.
+      const message = `segment ${number} of log/ cannot be read (${(cause as Error).message}): ${FAILED_DISK_ADVICE}`;
+      throw this.#options.gate.raise("diskFailed", message, cause);
     }
   }
 
