@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { systemMachine } from "./system/system-machine.ts";
 import {
   appliedWrites,
   clusterId,
@@ -122,6 +123,19 @@ describe("unusable directories", () => {
     await (await openTest(at())).close();
     mkdirSync(at("raft", "data.mdb-lock"));
     await expect(openTest(at())).rejects.toMatchObject({ reason: "directoryUnusable" });
+  });
+
+  it.each([
+    ["Input/output error", 5, "diskFailed"],
+    ["Permission denied", 13, "directoryUnusable"],
+    ["MDB_CORRUPTED", -30796, "corruptLog"],
+  ])("judges the log by the error with which LMDB can't open it: %s", async (message, code, reason) => {
+    await (await openTest(at())).close();
+    const openTables = (): never => {
+      throw Object.assign(new Error(message), { code });
+    };
+    const machine = { ...systemMachine, openTables };
+    await expect(openTest(at(), { machine })).rejects.toMatchObject({ reason });
   });
 
   it("refuses a read-only file system (B11)", async ({ skip }) => {

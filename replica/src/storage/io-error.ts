@@ -24,6 +24,12 @@ export function isDamage(error: unknown): boolean {
   return damageCodes.has(codeOf(error));
 }
 
+/** LMDB's own errors have negative codes. Those of the system, as on a full disk, say nothing about the contents of a file. */
+export function isOfLmdb(error: unknown): boolean {
+  const code = codeOf(error);
+  return typeof code === "number" && code < 0;
+}
+
 export function isUnaccounted(error: unknown): boolean {
   return codeOf(error) === unaccountedPagesCode;
 }

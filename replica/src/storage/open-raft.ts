@@ -3,7 +3,7 @@ import { FatalError } from "../errors.ts";
 import type { MemberId } from "../raft/types.ts";
 import { Environment, type EnvironmentName } from "./environment.ts";
 import type { FatalGate } from "./fatal-gate.ts";
-import { isDamage } from "./io-error.ts";
+import { isDamage, isOfLmdb } from "./io-error.ts";
 import { type Layout, markDamaged } from "./layout.ts";
 import { LmdbLog } from "./lmdb-log.ts";
 import type { LogMedium } from "./log-medium.types.ts";
@@ -107,9 +107,7 @@ export async function openRaft(context: OpenContext, found: KnownSuperblock): Pr
   try {
     environment = openEnvironment(context, "raft", layout.raftFile);
   } catch (cause) {
-    // A call to the file system that fails, as on a full disk, says nothing about the contents of the file.
-    const isOfFileSystem = (cause as NodeJS.ErrnoException).syscall !== undefined;
-    if (fresh || isOfFileSystem || cause instanceof FatalError) throw cause;
+    if (fresh || !isOfLmdb(cause)) throw cause;
     throw corrupt(`the data file cannot be opened (${(cause as Error).message})`, cause);
   }
   try {
@@ -136,9 +134,8 @@ async function writeFirst(environment: Environment, { identity, bounds }: LogSta
       meta.put(boundsKey, encodeBounds(bounds));
     });
   } catch (error) {
-    const cause = (error as FatalError).cause as { code?: unknown; message?: string } | undefined;
-    if (typeof cause?.code === "number" && cause.code < 0) throw corrupt(`${cause.message}`, error);
-    throw error;
+    const { cause } = error as FatalError;
+    throw isOfLmdb(cause) ? corrupt((cause as Error).message, error) : error;
   }
 }
 

@@ -1,4 +1,5 @@
 import { FatalError } from "../errors.ts";
+import { isOfLmdb } from "./io-error.ts";
 import type { FileCheck } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { StoreBackend } from "./store-backend.ts";
@@ -67,11 +68,8 @@ export function forgetStarts({ layout, machine }: OpenContext): Promise<void> {
   return machine.files.remove(layout.startsMark);
 }
 
-/** LMDB errors mean damage; errors of the file system do not. */
 export function isStoreDamage(error: unknown): boolean {
-  if (error instanceof FatalError) return error.reason === "corruptStore";
-  const { code } = error as { code?: unknown };
-  return typeof code === "number" && code < 0;
+  return error instanceof FatalError ? error.reason === "corruptStore" : isOfLmdb(error);
 }
 
 async function openBackend(context: OpenContext): Promise<StoreBackend> {
