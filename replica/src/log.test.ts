@@ -1,5 +1,8 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import fs from "node:fs";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { text } from "node:stream/consumers";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createLogger } from "./log.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -25,6 +28,13 @@ describe("a log on a full disk", () => {
     expect(disk.text).toMatch(/stopping: first.*stopping: second.*stopping: third/s);
   });
 
+  it("writes the waiting lines when there is room, also if no line follows", async () => {
+    const disk = outputOnFullDisk();
+    createLogger({ level: "info", format: "json", name: "a" }).record("replica.stopping", { why: "only" });
+    disk.isFull = false;
+    await vi.waitFor(() => expect(disk.text).toContain("stopping: only"), 10_000);
+  });
+
   it("drops lines above its limit, and later logs their number", () => {
     const disk = outputOnFullDisk();
     const log = createLogger({ level: "info", format: "json", name: "a" });
@@ -38,4 +48,21 @@ describe("a log on a full disk", () => {
       lines: 3000 - lines.length,
     });
   });
+});
+
+describe("a log whose reader has stopped", () => {
+  it("does not block the process, and gets the waiting lines when the process ends", async () => {
+    const program = `
+      import { createLogger } from ${JSON.stringify(new URL("log.ts", import.meta.url).href)};
+      const log = createLogger({ level: "info", format: "json", name: "a" });
+      for (let line = 0; line < 1000; line++) log.record("replica.stopping", { why: "x".repeat(900) });
+      log.record("replica.stopping", { why: "last" });
+      process.stderr.write("logged", () => process.exit());`;
+    const child = spawn(process.execPath, ["--input-type=module", "--eval", program]);
+    onTestFinished(() => void child.kill("SIGKILL"));
+    expect(String(await once(child.stderr, "data"))).toBe("logged");
+    const lines = (await text(child.stdout)).trimEnd().split("\n");
+    expect(lines).toHaveLength(1001);
+    expect(lines.at(-1)).toContain("stopping: last");
+  }, 30_000);
 });

@@ -120,7 +120,7 @@ export const processMessages = defineMessages({
     fields: { lines: "the number of lost lines" },
     meaning:
       "The replica went on serving. It kept the first 4 MiB of lines, and dropped later ones, also those of the audit log.",
-    action: "Make room on the disk that standard output is written to.",
+    action: "Make room on the disk that standard output is written to, or check the program that reads it.",
   },
   "replica.fatal": {
     level: "fatal",
