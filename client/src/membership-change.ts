@@ -1,7 +1,12 @@
 import { idText } from "./bytes.ts";
 import type { Client } from "./client.ts";
 import { type Reason, RstoreError } from "./errors.ts";
-import { type Identity, type PeerCallOptions, withMembershipClient } from "./membership-client.ts";
+import {
+  type Identity,
+  type MembershipClient,
+  type PeerCallOptions,
+  withMembershipClient,
+} from "./membership-client.ts";
 import {
   caughtUp,
   hasChange,
@@ -18,12 +23,14 @@ export interface ChangeOptions {
   readonly timeoutMs: number;
   /** For peer ports that speak TLS. */
   readonly tls?: TlsOptions | undefined;
-  /** Receives one line per step, and one for each reason why a step is refused and repeated. */
+  /** Receives one line per step, and one for each reason why a step is slow, or is refused and repeated. */
   readonly onProgress?: (line: string) => void;
   readonly signal?: AbortSignal;
 }
 
 const pollIntervalMs = 200;
+/** A change whose members all work is confirmed within this time. */
+const slowChangeMs = 5_000;
 
 export function askIdentity(peerUrl: string, options: PeerCallOptions): Promise<Identity> {
   const identity = withMembershipClient(peerUrl, (replica) => replica.identity(), options);
@@ -75,11 +82,13 @@ export async function changeConfiguration(
     try {
       const peerUrl = await leaderPeerUrl(client);
       const timeoutMs = Math.max(1_000, deadlineMs - performance.now());
-      await withMembershipClient(
-        peerUrl,
-        (leader) => leader.changeMembership(first.configurationIndex, target, { timeoutMs }),
-        { tls: options.tls },
-      );
+      const send = (leader: MembershipClient) =>
+        reportIfSlow(
+          leader.changeMembership(first.configurationIndex, target, { timeoutMs }),
+          timeoutMs,
+          options,
+        );
+      await withMembershipClient(peerUrl, send, { tls: options.tls });
       return;
     } catch (error) {
       if (!mayPass(error)) throw mayTakeEffect ? unfinishedError(error) : error;
@@ -97,6 +106,14 @@ export async function changeConfiguration(
       options.onProgress?.(`${refusal.message}; trying again`);
     }
   }
+}
+
+/** The leader answers only when the change is committed, which a member that has just failed can prevent. */
+function reportIfSlow<T>(change: Promise<T>, timeoutMs: number, { onProgress }: ChangeOptions): Promise<T> {
+  const leftSeconds = Math.ceil((timeoutMs - slowChangeMs) / 1_000);
+  const line = `the change is not confirmed yet: a member that it needs may be down or behind; waiting for up to ${leftSeconds} s`;
+  const timer = setTimeout(() => onProgress?.(line), slowChangeMs);
+  return change.finally(() => clearTimeout(timer));
 }
 
 function overtakenError({ configurationIndex: index }: MemberList): RstoreError {

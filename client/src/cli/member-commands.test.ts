@@ -7,7 +7,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore/proto/rstore/v1/membership";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 
@@ -402,6 +402,20 @@ test.each(["its repetition is refused", "its repetition is refused for good", "t
     });
   },
 );
+
+test("a change that the leader does not confirm soon says what it waits for", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true });
+  onTestFinished(() => void vi.useRealTimers());
+  const change = leader.hooks.membership!.changeMembership!;
+  leader.hooks.membership!.changeMembership = (request, context) => {
+    vi.advanceTimersByTime(5_000);
+    return change(request, context);
+  };
+  expect(await rstore("member", "remove", "c")).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/^the change is not confirmed yet: .* waiting for up to \d+ s\n$/),
+  });
+});
 
 test("a second run of a change that is still in progress has an unknown outcome, unlike another change", async () => {
   members[2] = { ...members[2]!, kind: MemberKind.OUTGOING };
