@@ -1,6 +1,8 @@
+import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { execPath } from "node:process";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { makeClaim } from "./claim.ts";
 import { ReplicaProcess } from "./replica-process.ts";
@@ -111,4 +113,35 @@ test("a restart is retried while the data directory can't be read", async () => 
   rmSync(claim, { recursive: true });
   writeFileSync(claim, replica.claimUid);
   await poll(() => notes.at(-1)).toMatch(/^ended with exit code 1/);
+});
+
+test("a restart is retried while there are too few file descriptors for the pipes", () => {
+  const launcher = join(folder, "replica.mjs");
+  writeFileSync(launcher, "process.exit(1)");
+  const address = slotAddress(0, ports, folder);
+  const template = { flags: [], hash: "abc" };
+  const options = { address, claimUid: makeClaim(address.dataDir), template, flags: [], launcher };
+  const script = `
+    import { closeSync, openSync } from "node:fs";
+    import { ReplicaProcess } from ${JSON.stringify(new URL("replica-process.ts", import.meta.url))};
+    const { stdout } = process;
+    const taken = [];
+    try {
+      for (;;) taken.push(openSync("/dev/null"));
+    } catch {}
+    // One is enough to read the claim.
+    closeSync(taken.pop());
+    const onNote = (text) => {
+      stdout.write(text + "\\n");
+      if (taken.length === 0) replica.kill();
+      for (const descriptor of taken.splice(0)) closeSync(descriptor);
+    };
+    const events = { onLine() {}, onNote, onStopped() {} };
+    const replica = new ReplicaProcess({ ...${JSON.stringify(options)}, logLevel: "warn", events });`;
+  const command = 'ulimit -n 200 && exec "$0" --input-type=module -e "$1"';
+  const result = spawnSync("sh", ["-c", command, execPath, script], { encoding: "utf8", timeout: 20_000 });
+  expect(result).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/^can't be started: .*EMFILE; restart in 0.25 s\nended with exit code 1;/),
+  });
 });

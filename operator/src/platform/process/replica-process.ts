@@ -133,10 +133,6 @@ export class ReplicaProcess {
       detached: true,
     });
     this.#child = child;
-    child.stdin.on("error", () => {});
-    for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on("line", events.onLine);
-    }
     this.#ended = new Promise((resolve) => {
       const end = (happen: () => void): void => {
         if (this.#child !== child) return;
@@ -149,6 +145,12 @@ export class ReplicaProcess {
         end(() => this.#exited(code, signal, performance.now() - startedMs)),
       );
     });
+    // A process that could not be started may have no pipes. The event "error" follows.
+    if (child.pid === undefined) return;
+    child.stdin.on("error", () => {});
+    for (const stream of [child.stdout, child.stderr]) {
+      createInterface({ input: stream }).on("line", events.onLine);
+    }
   }
 
   #flags(): string[] {
