@@ -1,4 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
+import { noRetry } from "../rpc/trailers-only.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 
 /**
@@ -56,7 +57,9 @@ export const needsLeaderHeader = "hasleader";
 
 export function etcdError(name: EtcdErrorName, cause?: unknown): ConnectError {
   const [code, text] = texts[name];
-  return new ConnectError(`etcdserver: ${text}`, code, undefined, undefined, cause);
+  // After this error, a write may have been applied.
+  const metadata = name === "timedOut" ? noRetry : undefined;
+  return new ConnectError(`etcdserver: ${text}`, code, metadata, undefined, cause);
 }
 
 /**
@@ -67,7 +70,8 @@ export function etcdErrorFrom(error: ReplicaError): ConnectError {
   const name = nameOf(error);
   if (name !== undefined) return etcdError(name, error);
   const code = error.reason === "invalid-argument" ? Code.InvalidArgument : codeOfRest(error);
-  return new ConnectError(`rstore: ${error.message}`, code, undefined, undefined, error);
+  const metadata = error.outcome === "unknown" ? noRetry : undefined;
+  return new ConnectError(`rstore: ${error.message}`, code, metadata, undefined, error);
 }
 
 /** Whether a token was signed with an unknown key. All members may refuse it until an administrator stores the key. */

@@ -1,12 +1,21 @@
-import { type ClientHttp2Session, type ClientHttp2Stream, connect, type Http2Server } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  type Http2Server,
+  type IncomingHttpHeaders,
+} from "node:http2";
 import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import { errorCodes, type HeaderFields, type StreamHandler } from "@rstore/proto/http2/types";
 import { assert } from "../assert.ts";
 import { type CallerSocket, copyCertificateName } from "./caller-credentials.ts";
 import { createSocketPair } from "./socket-pair.ts";
+import { isTrailersOnly } from "./trailers-only.ts";
 
 const endStreamFlag = 0x1;
+/** gRPC, but not gRPC-Web, whose trailers are a part of the body. */
+const grpcTypePattern = /^application\/grpc($|\+)/;
 
 /**
  * Passes requests that the fast path doesn't serve to the server of node:http2, over a connection in memory. These
@@ -78,7 +87,9 @@ class BridgedRequest implements StreamHandler {
   readonly #cut: AbortController;
   /** The caller has sent its whole request. */
   #isWhole = false;
-  #trailers: Buffer | undefined;
+  /** The headers of a gRPC response wait for its first message, because an error before it may be sent with them. */
+  #heldHeaders: IncomingHttpHeaders | undefined;
+  #trailers: IncomingHttpHeaders | undefined;
   #started = false;
   #ended = false;
 
@@ -89,14 +100,17 @@ class BridgedRequest implements StreamHandler {
     request.on("response", (headers, flags) => {
       this.#ended = (flags & endStreamFlag) !== 0;
       this.#started = true;
-      stream.start(encodeHeaders(headers), this.#ended);
+      const isGrpc = grpcTypePattern.test(headers["content-type"] ?? "");
+      if (isGrpc && !this.#ended) this.#heldHeaders = headers;
+      else stream.start(encodeHeaders(headers), this.#ended);
       // Data that arrives with the headers is emitted before "response", so this listener must not exist earlier.
       request.on("data", (chunk: Buffer) => {
+        this.#sendHeldHeaders();
         if (!stream.write(chunk)) request.pause();
       });
     });
     request.on("trailers", (trailers) => {
-      this.#trailers = encodeHeaders(trailers);
+      this.#trailers = trailers;
     });
     // Trailers that arrive with the end are emitted after it.
     request.on("end", () => process.nextTick(() => this.#end()));
@@ -113,7 +127,18 @@ class BridgedRequest implements StreamHandler {
   #end(): void {
     if (!this.#started || this.#ended || this.#request.rstCode !== errorCodes.none) return;
     this.#ended = true;
-    this.#stream.end(undefined, this.#trailers);
+    const trailers = this.#trailers;
+    if (this.#heldHeaders !== undefined && trailers !== undefined && isTrailersOnly(trailers)) {
+      this.#stream.start(encodeHeaders({ ...this.#heldHeaders, ...trailers }), true);
+      return;
+    }
+    this.#sendHeldHeaders();
+    this.#stream.end(undefined, trailers && encodeHeaders(trailers));
+  }
+
+  #sendHeldHeaders(): void {
+    if (this.#heldHeaders !== undefined) this.#stream.start(encodeHeaders(this.#heldHeaders));
+    this.#heldHeaders = undefined;
   }
 
   data(chunk: Buffer): void {

@@ -17,6 +17,7 @@ import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import type { ErrorDialect } from "./errors.ts";
+import { isTrailersOnly } from "./trailers-only.ts";
 import {
   connectErrorBody,
   decodeGrpcRequest,
@@ -243,7 +244,7 @@ class FastCall implements StreamHandler {
 
   #sendError(error: ConnectError): void {
     if (this.#request.protocol === "grpc") {
-      this.#respond(grpcHeaders, noBytes, encodeHeaders(grpcErrorTrailers(error)));
+      this.#sendGrpcError(grpcErrorTrailers(error));
       return;
     }
     const body = asBuffer(connectErrorBody(error));
@@ -254,14 +255,28 @@ class FastCall implements StreamHandler {
     this.#respond(headers, body);
   }
 
+  #sendGrpcError(trailers: Record<string, string>): void {
+    if (!isTrailersOnly(trailers)) {
+      this.#respond(grpcHeaders, noBytes, encodeHeaders(trailers));
+      return;
+    }
+    const { stream, context } = this.#request;
+    this.#setAnswered(0);
+    stream.start(Buffer.concat([answerHeaders(grpcHeaders, context.id), encodeHeaders(trailers)]), true);
+  }
+
   /** Responses have trailers in gRPC. They need no content-length, because each message contains its length. */
   #respond(headers: Buffer, body: Buffer, trailers?: Buffer): void {
     const { stream, context } = this.#request;
-    this.#answered = true;
-    this.#chunks = [];
-    this.#admitted?.answered(body.length);
+    this.#setAnswered(body.length);
     const contentLength = trailers === undefined ? body.length : undefined;
     stream.respond(answerHeaders(headers, context.id, contentLength), body, trailers);
+  }
+
+  #setAnswered(bodyBytes: number): void {
+    this.#answered = true;
+    this.#chunks = [];
+    this.#admitted?.answered(bodyBytes);
   }
 
   #connectError(thrown: unknown): ConnectError {

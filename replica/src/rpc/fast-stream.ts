@@ -17,6 +17,7 @@ import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
 import type { ErrorDialect } from "./errors.ts";
 import { RequestMessages } from "./request-messages.ts";
+import { isTrailersOnly } from "./trailers-only.ts";
 import {
   decodeGrpcRequest,
   decodeMessage,
@@ -32,14 +33,17 @@ export interface FastStreamOptions extends Omit<ConnectHandlerOptions, "apis" | 
 interface Protocol {
   readonly headers: Buffer;
   /** The end of a stream: a last part of the body, or trailers. */
-  readonly end: (error: ConnectError | undefined) => { readonly body?: Buffer; readonly trailers?: Buffer };
+  readonly end: (error: ConnectError | undefined) => {
+    readonly body?: Buffer;
+    readonly trailers?: Record<string, string>;
+  };
 }
 
 const endStreamFlag = 2;
 
 const grpc: Protocol = {
   headers: encodeHeaders({ ":status": 200, "content-type": "application/grpc+proto" }),
-  end: (error) => ({ trailers: encodeHeaders(error ? grpcErrorTrailers(error) : { "grpc-status": "0" }) }),
+  end: (error) => ({ trailers: error ? grpcErrorTrailers(error) : { "grpc-status": "0" } }),
 };
 const connect: Protocol = {
   headers: encodeHeaders({ ":status": 200, "content-type": "application/connect+proto" }),
@@ -230,9 +234,16 @@ class FastStreamCall implements StreamHandler {
     if (this.#isEnded) return;
     const { stream, protocol, context } = this.#request;
     this.#finish(error === undefined ? "ok" : codeToString(error.code));
-    if (!stream.isStarted) stream.start(answerHeaders(protocol.headers, context.id));
     const { body, trailers } = protocol.end(error);
-    stream.end(body, trailers);
+    if (!stream.isStarted) {
+      const headers = answerHeaders(protocol.headers, context.id);
+      if (trailers !== undefined && isTrailersOnly(trailers)) {
+        stream.start(Buffer.concat([headers, encodeHeaders(trailers)]), true);
+        return;
+      }
+      stream.start(headers);
+    }
+    stream.end(body, trailers && encodeHeaders(trailers));
   }
 
   #finish(code: string): void {

@@ -80,6 +80,10 @@ export function rawCall(
     const chunks: Buffer[] = [];
     stream.on("response", (received) => {
       responseHeaders = received;
+      // An error of gRPC may have a single block of fields.
+      trailers = Object.fromEntries(
+        Object.entries(received).filter(([name]) => /^grpc-(status|message)/.test(name)),
+      );
       status = Number(received[":status"]);
     });
     stream.on("trailers", (received) => {
