@@ -96,6 +96,16 @@ test.each([undefined, "root:secret"])("an endpoint that hangs is skipped (user %
   await expect(readerOf(endpoints.join(), { ...brief, user })()).resolves.toBeDefined();
 });
 
+test("an endpoint whose certificate is refused is skipped, and is an error if no other answers", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const refused = await new Member().start(await authority.issue("a", { hosts: ["other.example"] }));
+  const accepted = await new Member().start(await authority.issue("b"));
+  const options = { cacert: authority.caFile };
+  await expect(readerOf(`${refused},${accepted}`, options)()).resolves.toBeDefined();
+  await expect(readerOf(`${refused},${refused}`, options)()).rejects.toThrow("is for other hosts");
+});
+
 test("a watch leaves a member that fails reads, because such a member may send no changes", async () => {
   const stalled = new Member();
   const client = clientOf([await stalled.start(), await new Member().start()].join());

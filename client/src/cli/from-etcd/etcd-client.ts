@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Auth, KV, Lease, Watch, type WatchRequestSchema, type WatchResponse } from "@rstore/proto/etcd/rpc";
-import { connectionFailure } from "../../connection-failure.ts";
+import { connectionFailure, connectionFault } from "../../connection-failure.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";
@@ -137,7 +137,7 @@ export class EtcdClient {
         this.#checkCluster(member, answer);
         return answer;
       } catch (error) {
-        await this.#recover(error, member, attempt < this.#members.length ? Number.POSITIVE_INFINITY : endMs);
+        await this.#recover(error, member, endMs, attempt < this.#members.length);
       }
     }
   }
@@ -153,14 +153,17 @@ export class EtcdClient {
     return this.#recover(thrown, this.#watched ?? this.#member, endMs);
   }
 
-  async #recover(thrown: unknown, failed: Member, endMs: number): Promise<void> {
+  async #recover(thrown: unknown, failed: Member, endMs: number, hasUntried = false): Promise<void> {
     if (!(thrown instanceof ConnectError) || this.#isClosed) throw thrown;
     const { code, rawMessage } = thrown;
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
       throw new AnswerTooLargeError(rawMessage);
-    if (!this.#needsLogin(thrown) && !this.#isPassing(thrown)) throw this.#refused(failed, thrown);
-    if (performance.now() + retryMs > endMs) throw this.#refused(failed, thrown);
+    // A refused certificate is no reason to wait, but an endpoint that was not tried yet may have a valid one.
+    const isSkipped = hasUntried && connectionFault(thrown) !== undefined;
+    if (!isSkipped && !this.#needsLogin(thrown) && !this.#isPassing(thrown))
+      throw this.#refused(failed, thrown);
+    if (!hasUntried && performance.now() + retryMs > endMs) throw this.#refused(failed, thrown);
     this.#token = undefined;
     // Calls that fail together advance once. Otherwise they could arrive at the failed endpoint again.
     if (failed === this.#member) this.#at = (this.#at + 1) % this.#members.length;
