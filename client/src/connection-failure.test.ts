@@ -10,6 +10,10 @@ test.each([
   ],
   ["ssl3_read_bytes:tlsv1 alert no application protocol:rec_layer_s3.c:918", "does not use HTTP/2"],
   ["x509 certificate routines::key values mismatch", "does not belong to the certificate"],
+  ["EE certificate key too weak", "at least 2,048 bits"],
+  ["CA certificate key too weak", "at least 2,048 bits"],
+  ["CA signature digest algorithm too weak", "such as SHA-1"],
+  ["unsuitable certificate purpose", "server authentication"],
   ["ssl3_get_record:wrong version number", "use an http URL"],
 ])("explains the error of OpenSSL %s", (message, expected) => {
   expect(connectionFailure(new Error(message))).toContain(expected);

@@ -53,6 +53,12 @@ export function connectionFailure(error: Error): string {
   if (fault === "other-hosts") {
     return `its certificate is for other hosts: ${cert?.subjectaltname || "none"}`;
   }
+  if (/certificate key too weak/.test(message))
+    return "its certificate or an authority of it has a key that is too short: RSA needs at least 2,048 bits";
+  if (/signature digest algorithm too weak/.test(message))
+    return "its certificate or an authority of it is signed with a weak hash, such as SHA-1";
+  if (/unsuitable certificate purpose/.test(message))
+    return "its certificate does not permit server authentication";
   if (message === notHttp2 || /alert no application protocol/.test(message))
     return `${notHttp2}; is it an rstore client port?`;
   if (/alert certificate expired/.test(message))

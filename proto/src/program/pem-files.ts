@@ -1,4 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
 import { decodeText } from "./text-file.ts";
 
 /** OpenSSL writes `TRUSTED` for a certificate with settings of trust, as in the bundles of Red Hat. */
@@ -73,9 +74,23 @@ interface CertificateAndKey {
   readonly keyFile: string;
 }
 
-/** The first certificate. Throws if the key belongs to another one. */
+/** The first certificate. Throws if the key belongs to another one, or a key is too short. */
 export function certificateOfKey({ cert, certFile, key, keyFile }: CertificateAndKey): X509Certificate {
   const first = firstCertificate(cert, certFile);
-  if (first.checkPrivateKey(privateKey(key, keyFile))) return first;
-  throw new Error(`the key in ${keyFile} does not belong to the first certificate in ${certFile}`);
+  if (!first.checkPrivateKey(privateKey(key, keyFile))) {
+    throw new Error(`the key in ${keyFile} does not belong to the first certificate in ${certFile}`);
+  }
+  checkKeyLengths(cert, certFile);
+  return first;
+}
+
+/** OpenSSL decides, because the least length depends on its security level. */
+function checkKeyLengths(cert: Buffer, file: string): void {
+  try {
+    createSecureContext({ cert });
+  } catch (cause) {
+    if (!/key too small/.test((cause as Error).message)) return;
+    const message = `a certificate in ${file} has a key that is too short: RSA needs at least 2,048 bits`;
+    throw new Error(message, { cause });
+  }
 }

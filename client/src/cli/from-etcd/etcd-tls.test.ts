@@ -1,5 +1,6 @@
+import { generateKeyPairSync } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createTestAuthority } from "@rstore/proto/testing/test-authority";
+import { createTestAuthority, opensslAuthority } from "@rstore/proto/testing/test-authority";
 import { afterAll, expect, test } from "vitest";
 import { type EtcdTlsFiles, etcdTls } from "./etcd-tls.ts";
 
@@ -35,4 +36,11 @@ test.each<[string, Partial<EtcdTlsFiles>, RegExp]>([
   ],
 ])("the error for %s names the cause", (_, change, message) => {
   expect(() => etcdTls({ ...files, ...change })).toThrow(message);
+});
+
+test("the error for a short RSA key names the file and the needed length", () => {
+  const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 1024 });
+  const key = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const both = authorityIn("short", opensslAuthority({ name: "short", key }).cert + key);
+  expect(() => etcdTls({ ...files, cert: both, key: both })).toThrow(/\.short .*at least 2,048 bits/);
 });
