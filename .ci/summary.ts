@@ -1,13 +1,17 @@
 /**
- * Shows how long each step took, and adds up the results that each test run left behind. --steps: a file with a line for
- * each step, written by `.ci/run`; --skipped: what was left out, and how to run it.
+ * Shows how long each step and the slowest test files took, and adds up the results that each test run left behind.
+ * --steps: a file with a line for each step, written by `.ci/run`; --skipped: what was left out, and how to run it.
  */
 import { existsSync, globSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
-import type { Failure } from "../proto/testing/results-file.ts";
+import type { Failure, FileDuration } from "../proto/testing/results-file.ts";
+
+const SLOWEST_FILES = 15;
 
 interface Results {
   failures: Failure[];
+  durations: FileDuration[];
   numPassedTests: number;
   numFailedTests: number;
   numPendingTests: number;
@@ -53,7 +57,6 @@ const expected = [
 
 const failures = steps.filter(({ failed }) => failed).map(({ command }) => `step failed: ${command}`);
 for (const file of expected) if (!existsSync(file)) failures.push(`missing: ${file}`);
-for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 
 /** A run that fails while it writes its results leaves a part of the file, or a file without `failures`. */
 function readResults(file: string): Results | undefined {
@@ -73,6 +76,7 @@ function describeFailures(file: string, results: Results): string[] {
 }
 
 const totals = { passed: 0, failed: 0, skipped: values.skipped.length };
+const durations: FileDuration[] = [];
 for (const file of globSync("*/test-results*.json")) {
   const results = readResults(file);
   if (results === undefined) {
@@ -80,10 +84,19 @@ for (const file of globSync("*/test-results*.json")) {
     continue;
   }
   failures.push(...describeFailures(file, results));
+  durations.push(...results.durations.map((one) => ({ ...one, file: join(dirname(file), one.file) })));
   totals.passed += results.numPassedTests;
   totals.failed += results.numFailedTests;
   totals.skipped += results.numPendingTests + results.numTodoTests;
 }
+
+console.log("\n  took  slowest test files (seconds)");
+for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES)) {
+  console.log(`${String(seconds).padStart(6)}  ${file}`);
+}
+
+console.log();
+for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 for (const failure of failures) console.log(failure);
 if (totals.failed === 0) totals.failed = failures.length;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

@@ -5,10 +5,11 @@ import type { TestUserConfig } from "vitest/config";
 import { NameFilterCheck } from "./name-filter.ts";
 import { missingOwnPackages } from "./own-packages.ts";
 import { ResultsFile } from "./results-file.ts";
+import { RunningFiles } from "./running-files.ts";
 
 /** The reporters of a run that writes its results to this file. */
 export function reportersTo(outputFile: string): NonNullable<TestUserConfig["reporters"]> {
-  return ["default", new ResultsFile({ outputFile }), new NameFilterCheck()];
+  return ["default", new ResultsFile({ outputFile }), new NameFilterCheck(), new RunningFiles()];
 }
 
 /** The settings of vitest that all packages share. */

@@ -16,9 +16,14 @@ export interface Failure {
   readonly text: string;
 }
 
+export interface FileDuration {
+  readonly file: string;
+  readonly seconds: number;
+}
+
 /**
- * Writes vitest's JSON report, and adds `failures` for the summary of `.ci/run`. The report itself lacks diffs, causes,
- * unhandled errors, and the errors of a group's hooks.
+ * Writes vitest's JSON report, and adds `failures` and `durations` for the summary of `.ci/run`. The report itself lacks
+ * diffs, causes, unhandled errors, and the errors and the time of a group's hooks.
  */
 export class ResultsFile extends JsonReporter {
   override async onTestRunEnd(
@@ -35,9 +40,15 @@ export class ResultsFile extends JsonReporter {
         return { where, text: describeErrors([error]) };
       }),
     ];
+    const durations = modules.map(durationOf);
     const path = resolve(root, this.options.outputFile!);
-    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), failures }));
+    writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), failures, durations }));
   }
+}
+
+function durationOf(module: TestModule): FileDuration {
+  const { collectDuration, duration } = module.diagnostic();
+  return { file: module.relativeModuleId, seconds: Math.round((collectDuration + duration) / 1000) };
 }
 
 function failuresOf(module: TestModule): Failure[] {

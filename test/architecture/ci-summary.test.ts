@@ -1,7 +1,8 @@
-import { spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, expect, it } from "vitest";
+import { text as textOf } from "node:stream/consumers";
+import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { repositoryRoot } from "./source-tree.ts";
 
@@ -57,7 +58,30 @@ it.each([
   expect(summary).toContain(text);
 });
 
+it("the summary of CI names the slowest test files", () => {
+  expect(summary).toMatch(/slowest test files.*\n +\d+ {2}proto\/a\.test\.ts\n/);
+});
+
 it("the summary of CI shortens long values", () => {
   expect(summary).toContain("characters left out");
   expect(summary.length).toBeLessThan(10_000);
+});
+
+it("a cancelled run of CI ends with its summary", async () => {
+  const folder = scratchDirectory("cancelled");
+  onTestFinished(() => removeScratch(folder));
+  const ci = join(folder, ".ci");
+  mkdirSync(ci);
+  copyFileSync(join(repositoryRoot, ".ci/run"), join(ci, "run"));
+  symlinkSync(join(repositoryRoot, ".ci/summary.ts"), join(ci, "summary.ts"));
+  symlinkSync(process.execPath, join(ci, "node"));
+  const program = (name: string, line: string) =>
+    writeFileSync(join(ci, name), `#!/bin/sh\n${line}`, { mode: 0o755 });
+  for (const name of ["apt-get", "micromamba", "git", "etcd-programs", "kubernetes"]) program(name, "exit 1");
+  // A CI service signals the whole process group.
+  program("npm", 'case "$*" in "run check") exit 1 ;; "run build") kill -TERM 0 ;; esac');
+  const env = { ...process.env, PATH: `${ci}:${process.env.PATH}` };
+  const run = spawn(join(ci, "run"), { env, detached: true, stdio: ["ignore", "pipe", "ignore"] });
+  const output = await textOf(run.stdout);
+  expect(output).toMatch(/=== npm run build\n=== cancelled after.*step failed: npm run check\n/s);
 });

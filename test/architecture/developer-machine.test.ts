@@ -101,6 +101,14 @@ it("turbo repeats cached tests when a document that they read has changed", () =
   expect(unseen).toEqual([]);
 });
 
+it("turbo passes the limit for vitest's workers on to the tests", () => {
+  const args = ["run", "test", "--filter=@rstore/proto", "--dry=json"];
+  const env = { ...process.env, VITEST_MAX_WORKERS: "1", TURBO_TELEMETRY_DISABLED: "1" };
+  const turbo = join(repositoryRoot, "node_modules/.bin/turbo");
+  const { stdout } = spawnSync(turbo, args, { cwd: repositoryRoot, env, encoding: "utf8" });
+  expect(stdout).toContain('"VITEST_MAX_WORKERS=');
+});
+
 it("npm installs the project's Node.js also with NODE_ENV=production", () => {
   // Without the npm_* variables, in which npm passes its settings on to this test.
   const env = { PATH: process.env.PATH, HOME: process.env.HOME, NODE_ENV: "production" };
