@@ -231,7 +231,8 @@ function addressFrom(text: string): NonNullable<CreateFlags["statusListen"]> {
  * year or to name its month.
  */
 function timeFrom(text: string): number {
-  const timeMs = Date.parse(text);
+  // ISO 8601 allows a comma before the fraction. `date -Ins` writes one, and the API server of Kubernetes accepts it.
+  const timeMs = Date.parse(text.replace(/(?<=:\d\d),(?=\d)/, "."));
   const [date, year, month, day] = /^(\d{4})-(\d\d)-(\d\d)(?!\d)/.exec(text) ?? [];
   const isClear =
     date === undefined ? /[a-z]{3}/i.test(text) : dayExists(Number(year), Number(month), Number(day));

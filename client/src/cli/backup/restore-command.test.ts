@@ -50,19 +50,21 @@ test.each([
   expect(run).toMatchObject({ code: 2, stderr: expect.stringContaining("Give a time with its zone") });
 });
 
-test.each(["2026-05-04T10:00:00Z", "2026-05-04 12:00:00.0+0200", "Mon, 04 May 2026 10:00:00 +0000"])(
-  "a restore understands the time %s",
-  async (time) => {
-    const { folder, target } = emptyTarget();
-    await writeBackup(target, {
-      afterRevision: 0,
-      revision: 10,
-      timeMs: Date.UTC(2026, 5),
-    });
-    const run = await runCli(["restore", folder, "--time", time]);
-    expect(run.stderr).toContain("doesn't reach back to 2026-05-04T10:00:00.000Z");
-  },
-);
+test.each([
+  "2026-05-04T10:00:00Z",
+  "2026-05-04T12:00:00,000000000+02:00",
+  "2026-05-04 12:00:00.0+0200",
+  "Mon, 04 May 2026 10:00:00 +0000",
+])("a restore understands the time %s", async (time) => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, {
+    afterRevision: 0,
+    revision: 10,
+    timeMs: Date.UTC(2026, 5),
+  });
+  const run = await runCli(["restore", folder, "--time", time]);
+  expect(run.stderr).toContain("doesn't reach back to 2026-05-04T10:00:00.000Z");
+});
 
 test("a restore to a time lists the clusters if --cluster names none of them", async () => {
   const { folder, target } = emptyTarget();
