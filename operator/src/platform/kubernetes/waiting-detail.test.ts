@@ -109,6 +109,11 @@ describe("the message for a process that does not run", () => {
     ["lines of JSON", '{"msg":"starts"}\n{"msg":"ends","message":"no room"}\n', ": no room"],
     ["text", "rstore-replica: --name is wrong\n", ": rstore-replica: --name is wrong"],
     [
+      "an error of usage",
+      "error: --time is invalid\n(add --help for the usage)\n",
+      ": error: --time is invalid",
+    ],
+    [
       "a message with a list of clusters",
       "reading\nrstore: choose one with --cluster\n  9a95, last at noon\n  8a9e, last at night\n",
       ": rstore: choose one with --cluster; 9a95, last at noon; 8a9e, last at night. On Kubernetes, set spec.restoreFrom.cluster",

@@ -133,7 +133,9 @@ function optionAdvice(said: string, container: string | undefined): string {
  * log of a failed container.
  */
 function lastWords(log: string | undefined): string | undefined {
-  const line = log?.trim().replace(/\n +/g, "; ").split("\n").at(-1);
+  const lines = log?.trim().replace(/\n +/g, "; ").split("\n");
+  // After an error of usage, `rstore` adds a hint, which does not name the cause.
+  const line = lines?.findLast((text) => !text.startsWith("(add --help"));
   if (line === undefined || line === "") return undefined;
   try {
     const { message, msg } = JSON.parse(line) as { readonly message?: unknown; readonly msg?: unknown };
