@@ -57,8 +57,7 @@ export const needsLeaderHeader = "hasleader";
 
 export function etcdError(name: EtcdErrorName, cause?: unknown): ConnectError {
   const [code, text] = texts[name];
-  // After this error, a write may have been applied.
-  const metadata = name === "timedOut" ? noRetry : undefined;
+  const metadata = name === "timedOut" ? noRetry : retryMetadataOf(cause);
   return new ConnectError(`etcdserver: ${text}`, code, metadata, undefined, cause);
 }
 
@@ -70,8 +69,12 @@ export function etcdErrorFrom(error: ReplicaError): ConnectError {
   const name = nameOf(error);
   if (name !== undefined) return etcdError(name, error);
   const code = error.reason === "invalid-argument" ? Code.InvalidArgument : codeOfRest(error);
-  const metadata = error.outcome === "unknown" ? noRetry : undefined;
-  return new ConnectError(`rstore: ${error.message}`, code, metadata, undefined, error);
+  return new ConnectError(`rstore: ${error.message}`, code, retryMetadataOf(error), undefined, error);
+}
+
+/** A write that may have been applied must not be retried by gRPC or a proxy. */
+function retryMetadataOf(cause: unknown): typeof noRetry | undefined {
+  return cause instanceof ReplicaError && cause.outcome === "unknown" ? noRetry : undefined;
 }
 
 /** Whether a token was signed with an unknown key. All members may refuse it until an administrator stores the key. */

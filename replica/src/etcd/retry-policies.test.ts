@@ -2,6 +2,7 @@ import { connect } from "node:http2";
 import { Code } from "@connectrpc/connect";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { envelope, type RawAnswer, rawCall } from "../rpc/rpc-harness.ts";
+import { ReplicaError } from "../runtime/replica-api.ts";
 import { unknownOutcomeError } from "../runtime/write-queue.ts";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
 import { KvCalls } from "./kv-calls.ts";
@@ -33,16 +34,22 @@ describe.each([
     expect(headers).toMatchObject({ "grpc-status": unavailable, "grpc-message": "etcdserver: no leader" });
   });
 
-  it("sends the error of a write that may have been applied after the headers, so that no proxy repeats it", async () => {
-    const put = vi.spyOn(KvCalls.prototype, "put");
-    put.mockRejectedValueOnce(unknownOutcomeError("the leader has changed"));
-    const { headers, trailers } = await call("KV/Put", envelope(Buffer.from([0x0a, 1, 0x6b])));
-    put.mockRestore();
-    expect(headers["grpc-status"]).toBeUndefined();
-    expect(trailers).toMatchObject({
-      "grpc-status": unavailable,
-      "grpc-message": "etcdserver: request timed out",
-      "grpc-retry-pushback-ms": "-1",
-    });
-  });
+  it.each([
+    ["request timed out", unknownOutcomeError("the leader has changed")],
+    ["server stopped", new ReplicaError("shutting-down", "the leader stops", { outcome: "unknown" })],
+  ])(
+    "sends %s after the headers if the write may have been applied, so that no proxy repeats it",
+    async (text, error) => {
+      const put = vi.spyOn(KvCalls.prototype, "put");
+      put.mockRejectedValueOnce(error);
+      const { headers, trailers } = await call("KV/Put", envelope(Buffer.from([0x0a, 1, 0x6b])));
+      put.mockRestore();
+      expect(headers["grpc-status"]).toBeUndefined();
+      expect(trailers).toMatchObject({
+        "grpc-status": unavailable,
+        "grpc-message": `etcdserver: ${text}`,
+        "grpc-retry-pushback-ms": "-1",
+      });
+    },
+  );
 });
