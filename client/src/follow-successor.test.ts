@@ -1,3 +1,4 @@
+import { ClientConnection } from "@rstore/proto/http2/client-connection";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectWith } from "./connection.ts";
@@ -65,6 +66,21 @@ test("a slow leader that is still leader keeps its calls", async () => {
   elected.resolve();
   await followed;
   expect(await Promise.race([ended, "in progress"])).toBe("in progress");
+});
+
+test("a silence is reported although the ping of an earlier one is still unanswered", async () => {
+  const ping = vi.spyOn(ClientConnection.prototype, "ping").mockImplementation(() => {});
+  onTestFinished(() => ping.mockRestore());
+  // The replica answers a call only after the client has reported its silence.
+  let silent = Promise.withResolvers<void>();
+  const { url } = await replica({ kv: { compact: () => silent.promise.then(() => ({})) } });
+  const endpoints = new Endpoints([url], connectWith({ pingMaxMissed: 1_000_000 }), () => silent.resolve());
+  ends.push(() => endpoints.close());
+  const options = { write: true, timeoutMs: 30_000, pick: () => endpoints.at(url), header: () => undefined };
+  const write = () => callUnary(endpoints, KvService.method.compact, { revision: 1n }, options);
+  await write();
+  silent = Promise.withResolvers<void>();
+  await expect(write()).resolves.toBeDefined();
 });
 
 test("the question for the leader does not go to the silent member while another member connects slowly", async () => {

@@ -294,10 +294,7 @@ export class Session implements Channel {
   #ping(): Promise<boolean> {
     this.#pong ??= new Promise((resolve) => {
       const timer = setTimeout(() => resolve(false), this.#options.pingIntervalMs).unref();
-      const doubt = setTimeout(() => {
-        this.#doubted = true;
-        if (this.inflight > 0) this.#onSilent();
-      }, pongUsualMs).unref();
+      const doubt = setTimeout(() => this.#doubt(), pongUsualMs).unref();
       this.#connection.ping(() => {
         clearTimeout(timer);
         clearTimeout(doubt);
@@ -306,6 +303,11 @@ export class Session implements Channel {
       });
     });
     return this.#pong;
+  }
+
+  #doubt(): void {
+    this.#doubted = true;
+    if (this.inflight > 0) this.#onSilent();
   }
 
   /**
@@ -327,7 +329,11 @@ export class Session implements Channel {
       this.destroy("the replica does not answer pings");
       return;
     }
-    if (this.#pingsMissed === 0) void this.#ping();
+    if (this.#pingsMissed === 0) {
+      // An earlier ping may still be unanswered, although data arrived after it. No second one is sent then.
+      if (this.#pong === undefined) void this.#ping();
+      else this.#doubt();
+    }
     this.#pingsMissed++;
   }
 }
