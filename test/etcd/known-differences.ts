@@ -70,6 +70,18 @@ export const knownDifferences: readonly KnownDifference[] = [
       "Clients such as jetcd resume from there when the connection breaks, and would miss the events between.",
   },
   {
+    call: "Watch by gRPC: the caller has ended its requests, and the stream has no watch left",
+    etcd: "keeps the stream open",
+    rstore: "ends it with `watch canceled`",
+    reason: "jetcd leaves such a stream behind for each watch that ends, and streams have a limit.",
+  },
+  {
+    call: "More than 4,096 open calls on one connection, such as watches of jetcd, which has a call for each",
+    etcd: "serves them",
+    rstore: "the client holds back all further calls, also writes, until one ends",
+    reason: "Calls take memory, which has a limit. Watch a prefix, or use several clients.",
+  },
+  {
     call: "Watch with `prev_kv` from the compacted revision on",
     etcd: "the events of that revision have no `prev_kv`",
     rstore: "they may have it",

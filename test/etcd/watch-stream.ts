@@ -137,6 +137,9 @@ export class WatchStream {
   takeReceived(): Readable {
     const received = Object.fromEntries([...this.#received].sort(([a], [b]) => (a < b ? -1 : 1)));
     this.#received = new Map();
+    // See known-differences.ts.
+    const isSpent = this.#halfClosed && [...this.#watchers.values()].every(({ ended }) => ended);
+    if (isSpent && String(this.#error).includes("etcdserver: watch canceled")) return received;
     if (this.#error !== undefined) return { ...received, error: String(this.#error) };
     return received;
   }

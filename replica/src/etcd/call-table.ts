@@ -10,6 +10,7 @@ export interface LongContext {
   readonly callOptions: () => CallOptions;
   /** The caller wants an error if the member has no leader. */
   readonly needsLeader: boolean;
+  readonly isJson?: boolean;
 }
 
 type Message = MessageShape<DescMessage>;

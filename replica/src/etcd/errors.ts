@@ -44,6 +44,7 @@ const texts = {
   compacted: [Code.OutOfRange, "mvcc: required revision has been compacted"],
   futureRevision: [Code.OutOfRange, "mvcc: required revision is a future revision"],
   ttlTooLarge: [Code.OutOfRange, "too large lease TTL"],
+  watchCanceled: [Code.Canceled, "watch canceled"],
   noLeader: [Code.Unavailable, "no leader"],
   stopped: [Code.Unavailable, "server stopped"],
   timedOut: [Code.Unavailable, "request timed out"],

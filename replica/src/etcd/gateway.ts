@@ -157,6 +157,7 @@ function* answerers(
       ...(plain.options.requests && { requests: plain.options.requests }),
     }),
     needsLeader: needsLeader(plain),
+    isJson: true,
   });
   for (const { method, run } of calls.unary) {
     const answered = {

@@ -1,4 +1,6 @@
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
+import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import type { WatchRequestSchema, WatchResponse } from "@rstore/proto/etcd/rpc";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { until } from "../rpc/rpc-harness.ts";
@@ -67,6 +69,10 @@ const create = (key: string, options: object = {}): WatchRequestInit => ({
   requestUnion: { case: "createRequest", value: { key: bytes(key), ...options } },
 });
 
+const cancel = (watchId: bigint): WatchRequestInit => ({
+  requestUnion: { case: "cancelRequest", value: { watchId } },
+});
+
 describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
   let etcd: EtcdHarness;
   beforeAll(async () => {
@@ -118,6 +124,42 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     const stream = new WatchStream(etcd, create("a", { startRevision: revision - 1n }));
     await stream.expect("0 created", `0 canceled compacted ${revision}`);
     stream.close();
+  });
+
+  it.each([
+    ["cancelled", [create("a"), cancel(0n)], ["0 created", "0 canceled"]],
+    [
+      "refused",
+      [create("b", { rangeEnd: bytes("a") })],
+      ["-1 created canceled mvcc: watcher range is empty"],
+    ],
+    ["compacted", [create("a", { startRevision: 1n })], ["0 created", expect.stringContaining("compacted")]],
+  ])(
+    "ends a stream without further requests whose watch was %s, because jetcd leaves it open",
+    async (_, requests, expected) => {
+      const { revision } = (await etcd.kv.put({ key: bytes("a") })).header!;
+      await etcd.kv.compact({ revision });
+      const received: string[] = [];
+      const receive = async () => {
+        for await (const response of etcd.watch.watch(createAsyncIterable(requests)))
+          received.push(show(response));
+      };
+      await expect(receive()).rejects.toMatchObject({
+        code: Code.Canceled,
+        rawMessage: "etcdserver: watch canceled",
+      });
+      expect(received).toEqual(expected);
+    },
+  );
+
+  it("keeps a stream without further requests while it has a watch", async () => {
+    const end = new AbortController();
+    const requests = createAsyncIterable([create("a"), create("b"), cancel(0n)]);
+    const responses = etcd.watch.watch(requests, { signal: end.signal })[Symbol.asyncIterator]();
+    for (let count = 0; count < 3; count++) await responses.next();
+    await etcd.kv.put({ key: bytes("b") });
+    expect(show((await responses.next()).value)).toBe("1 put b");
+    end.abort();
   });
 
   it("forgets the id of the oldest of a thousand watches whose history is compacted", async () => {

@@ -39,7 +39,7 @@ it("reads no more requests while the caller takes no responses", async () => {
   expect(await first).toMatchObject({ value: { canceled: true } });
   for (let taken = 1; taken < 5_000; taken++) await responses.next();
   expect(read).toBe(5_000);
-  expect(await responses.next()).toMatchObject({ done: true });
+  await expect(responses.next()).rejects.toThrow("etcdserver: watch canceled");
 });
 
 it("sends earlier events some time after the response, because clients lose what arrives together with it", async () => {

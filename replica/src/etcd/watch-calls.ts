@@ -59,7 +59,7 @@ const EARLIER_EVENTS_AFTER_MS = 50;
 export async function* answerWatches(
   parts: EtcdParts,
   requests: AsyncIterable<WatchRequest>,
-  { needsLeader, signal, callOptions }: LongContext,
+  { needsLeader, signal, callOptions, isJson }: LongContext,
 ): AsyncGenerator<WatchResponse> {
   const stream = await parts.api.watch<WatchResponse>(
     { targets: [], progressIntervalMs: undefined, isInteractive: true, needsLeader },
@@ -68,15 +68,20 @@ export async function* answerWatches(
   const session = new WatchSession(parts, stream);
   const close = (): void => stream.close();
   signal.addEventListener("abort", close);
+  // jetcd has a stream for each watch, and only ends its requests when the watch ends. Such streams would add up to the
+  // limit of the connection, where all calls wait. A caller over JSON disconnects instead.
+  let isSpent = false;
+  const closeIfSpent = (): undefined => {
+    if (isJson || !session.isSpent) return;
+    isSpent = true;
+    close();
+  };
   try {
     // After a caller has ended its requests, it still receives events.
-    const failed = session.take(requests).then(
-      () => undefined,
-      (thrown: unknown) => {
-        close();
-        return { thrown };
-      },
-    );
+    const failed = session.take(requests).then(closeIfSpent, (thrown: unknown) => {
+      close();
+      return { thrown };
+    });
     for (let output = await stream.next(); output !== undefined; output = await stream.next()) {
       if (output.type === "note") {
         yield output.note;
@@ -85,11 +90,14 @@ export async function* answerWatches(
         if (output.type === "events") await session.mayReceive(output.id);
         yield* session.responses(output);
       }
+      closeIfSpent();
     }
     signal.throwIfAborted();
     session.end();
     const problem = await failed;
     if (problem !== undefined) throw problem.thrown;
+    // jetcd ignores an error of a closed watch. After a normal end, it would tell the listener a second time.
+    if (isSpent) throw etcdError("watchCanceled");
   } finally {
     signal.removeEventListener("abort", close);
     session.end();
@@ -123,10 +131,16 @@ class WatchSession {
   /** Responses to requests that the caller has not taken yet. */
   #untaken = 0;
   #room = Promise.withResolvers<void>();
+  #hasAllRequests = false;
 
   constructor(parts: EtcdParts, stream: WatchStream<WatchResponse>) {
     this.#parts = parts;
     this.#stream = stream;
+  }
+
+  /** Whether no response can follow: all requests are answered, and no watch is left. */
+  get isSpent(): boolean {
+    return this.#hasAllRequests && this.#untaken === 0 && this.#watches.size === this.#ended.size;
   }
 
   #insert(response: WatchResponse): void {
@@ -156,6 +170,7 @@ class WatchSession {
       else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.#stream.requestProgress();
     }
+    this.#hasAllRequests = true;
   }
 
   /** The checks have the same order as in etcd. A refused watch uses no id. */
