@@ -1,10 +1,14 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
 import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { announced, findProgram, missingProgram } from "@rstore/proto/testing/skips";
-import { beforeAll, describe, expect, it } from "vitest";
+import { failoverHeader } from "@rstore/proto/words/failover";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { buildMaxMs, installPython, programOf } from "../etcd/clients/install-programs.ts";
@@ -51,6 +55,12 @@ for name in {one.split(".")[0] for one in set(sys.modules) - before} - {"grpc_to
     if providers and not providers & installed: print(name, "is in", *providers)
 `;
 
+const callAndWatch = `
+import contextlib
+with contextlib.suppress(grpc.RpcError): store.Put(kv.PutRequest())
+with contextlib.suppress(grpc.RpcError): next(watch_pb2_grpc.WatchServiceStub(channel).Watch(watch_pb2.WatchRequest()))
+`;
+
 describe("examples/languages", () => {
   const cluster = useCluster(3);
 
@@ -88,10 +98,10 @@ describe("examples/languages", () => {
       await run("bash", ["-ec", generate], { cwd: directory });
     });
 
-    const start = (program: string) => {
+    const start = (program: string, env: NodeJS.ProcessEnv = {}) => {
       const path = join(directory, "program.py");
       writeFileSync(path, program);
-      return run(interpreter, [path], { cwd: directory, timeout: 60_000 });
+      return run(interpreter, [path], { cwd: directory, timeout: 60_000, env: { ...process.env, ...env } });
     };
 
     it.each([
@@ -105,6 +115,25 @@ describe("examples/languages", () => {
     });
 
     it("python-grpc.md prints what it says", () => expectDocumentedOutput("python-grpc.md", "python", start));
+    it("python-grpc.md sends the failover header with calls and watches, and ignores http_proxy", async () => {
+      const asked = new Map<unknown, unknown>();
+      const server = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
+        asked.set(headers[":path"], headers[failoverHeader]);
+        const answer = { ":status": 200, "content-type": "application/grpc", "grpc-status": "12" };
+        stream.on("error", () => {}).respond(answer, { endStream: true });
+      });
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      onTestFinished(() => void server.close());
+      const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+      const [setUp = ""] = blocksOf("python-grpc.md", "python").join().split("# Within a session");
+      // The server is no proxy, so no call arrives if gRPC uses it as one.
+      const env = { http_proxy: `http://${address}`, no_proxy: "" };
+      await start(setUp.replace(/ipv4:[^"]+/, `ipv4:${address}`) + callAndWatch, env);
+      expect(Object.fromEntries(asked)).toEqual({
+        "/rstore.v1.KvService/Put": "true",
+        "/rstore.v1.WatchService/Watch": "true",
+      });
+    });
     // The client chooses a replica at random. Here it is the killed one.
     const chooseFirst = "import random\nrandom.choice = lambda items: items[0]\n";
     it("python-etcd.md prints what it says", () =>
