@@ -71,3 +71,12 @@ test("an IPv6 address without brackets is refused, and the error shows the corre
   const run = await runCli(["--endpoints", "::1:4001", "get", "a"]);
   expect(run).toMatchObject({ code: 2, stderr: expect.stringContaining("http://[::1]:4001") });
 });
+
+test("attempts to connect to a name that gets no answer don't start a lookup each", async () => {
+  const lookup = vi.spyOn(dns, "lookup").mockImplementation(() => {});
+  ends.push(() => lookup.mockRestore());
+  const clients = Array.from({ length: 5 }, () => clientOf(["http://silent.example:1"], { timeoutMs: 200 }));
+  await Promise.all(clients.map((client) => failure(client.get("a"))));
+  expect(lookup).toHaveBeenCalledTimes(2);
+  for (const call of lookup.mock.calls) (call.at(-1) as (error: Error) => void)(new Error("no answer"));
+});

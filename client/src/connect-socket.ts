@@ -1,5 +1,6 @@
 import * as net from "node:net";
 import * as tls from "node:tls";
+import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { TlsOptions } from "./types.ts";
 
 /** Opens a socket to the origin of a URL. The socket may still be connecting when it is returned. */
@@ -7,7 +8,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const { protocol, hostname, port } = new URL(url);
   const host = hostname.replace(/^\[(.*)\]$/, "$1");
   const isPlain = protocol === "http:";
-  const place = { host, port: Number(port || (isPlain ? 80 : 443)) };
+  const place = { host, port: Number(port || (isPlain ? 80 : 443)), lookup: sharedLookup };
   const socket = isPlain
     ? net.connect(place)
     : tls.connect({

@@ -122,7 +122,11 @@ export const folders: readonly Folder[] = [
     imports: [...boundary, "proto/src/program"],
     types: ["replica/src/storage"],
   },
-  { name: "replica/src/transport", imports: [...boundary, ...contract], types: ["replica/src/raft"] },
+  {
+    name: "replica/src/transport",
+    imports: [...boundary, ...contract, "proto/src/http2"],
+    types: ["replica/src/raft"],
+  },
   {
     name: "replica/src/tracing",
     imports: [...boundary, "replica/src/tracing/trace-parent.ts", "replica/src/tracing/types.ts"],

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
+import { sharedLookup } from "./shared-lookup.ts";
 
 /**
  * - `secure`: the server speaks TLS, and its certificate is accepted.
@@ -18,6 +19,7 @@ export function probeTls(url: string, options: ConnectionOptions, timeoutMs: num
       ...options,
       host,
       port: Number(port || 443),
+      lookup: sharedLookup,
       ALPNProtocols: ["h2"],
     });
     const end = (result: TlsProbe): void => {

@@ -1,6 +1,7 @@
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
 import { probeTls } from "@rstore/proto/http2/probe-tls";
+import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import { MaintenanceService, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
 import type { MemberReport } from "../console/console-state.ts";
@@ -62,7 +63,8 @@ export class StatusClient {
       this.#tls !== undefined &&
       (this.#tls.isRequired || (await probeTls(peerUrl, identity, timeoutMs)) === "secure");
     const baseUrl = isSecure ? peerUrl.replace(/^http:/, "https:") : peerUrl;
-    const session = new Http2SessionManager(baseUrl, { idleConnectionTimeoutMs: IDLE_MS }, identity);
+    const options = { ...identity, lookup: sharedLookup };
+    const session = new Http2SessionManager(baseUrl, { idleConnectionTimeoutMs: IDLE_MS }, options);
     const transport = createConnectTransport({
       baseUrl,
       httpVersion: "2",

@@ -1,5 +1,6 @@
 import { isIP } from "node:net";
 import { checkServerIdentity, connect, createSecureContext, type SecureContext } from "node:tls";
+import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { ServerCertificate } from "../../tls/server-certificate.ts";
 import { type DialSocket, placeOf } from "./session.ts";
 
@@ -13,6 +14,7 @@ export function dialTls(certificate: ServerCertificate): DialSocket {
     const place = placeOf(url);
     const socket = connect({
       ...place,
+      lookup: sharedLookup,
       ...(isIP(place.host) === 0 && { servername: place.host }),
       secureContext,
       // NODE_TLS_REJECT_UNAUTHORIZED=0 must not switch the check off.

@@ -1,5 +1,6 @@
 import http2 from "node:http2";
 import net from "node:net";
+import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { TransportClock } from "../clock.ts";
 
 export const STREAMING_CONTENT_TYPE = "application/connect+proto";
@@ -15,7 +16,8 @@ export const SESSION_MEMORY_MAX_MIB = 256;
 /** Opens the socket for HTTP/2. For the hosts see {@link DialPeer}. */
 export type DialSocket = (url: URL, hosts: readonly string[]) => net.Socket;
 
-export const dialTcp: DialSocket = (url) => net.connect({ ...placeOf(url), noDelay: true });
+export const dialTcp: DialSocket = (url) =>
+  net.connect({ ...placeOf(url), lookup: sharedLookup, noDelay: true });
 
 export function placeOf({ hostname, port }: URL): { readonly host: string; readonly port: number } {
   return { host: hostname.replace(/^\[(.*)\]$/, "$1"), port: port === "" ? 80 : Number(port) };
