@@ -1,4 +1,5 @@
 import { MessageLog } from "@rstore/proto/program/message-log";
+import { openStandardOutput } from "@rstore/proto/program/standard-output";
 import { pino } from "pino";
 import { messages } from "./messages/messages.ts";
 
@@ -9,6 +10,15 @@ export const logLevels = ["debug", "info", "warn", "error"] as const;
 /** Logs JSON lines to standard output or to a file. `msgId` identifies the message. */
 export function createLogger(level: (typeof logLevels)[number], file?: string): Logger {
   const options = { level, base: {}, timestamp: pino.stdTimeFunctions.isoTime };
-  const lines = file === undefined ? pino(options) : pino(options, pino.destination(file));
-  return new MessageLog({ table: messages, level, write: (at, fields, text) => lines[at](fields, text) });
+  const destination =
+    file === undefined
+      ? { write: openStandardOutput((lines) => log.record("operator.lines.lost", { lines })) }
+      : pino.destination(file);
+  const output = pino(options, destination);
+  const log: Logger = new MessageLog({
+    table: messages,
+    level,
+    write: (at, fields, text) => output[at](fields, text),
+  });
+  return log;
 }

@@ -45,7 +45,10 @@ export const libraries: readonly { readonly library: RegExp; readonly places: re
   { library: /^jose$/, places: ["replica/src/guard", "test/access"] },
   { library: /^prom-client$/, places: ["replica/src/metrics", "operator/src/metrics"] },
   { library: /^@opentelemetry\//, places: ["replica/src/tracing", "client/src/tracing", "test/tracing"] },
-  { library: /^pino(-pretty)?$/, places: ["replica/src/log", "operator/src/log"] },
+  {
+    library: /^pino(-pretty)?$/,
+    places: ["replica/src/log", "operator/src/log", "proto/src/program/standard-output"],
+  },
   {
     library: /^commander$/,
     places: [

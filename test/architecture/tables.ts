@@ -81,7 +81,7 @@ export const folders: readonly Folder[] = [
   },
   { name: "replica/src/messages", imports: ["proto/src/program"] },
   { name: "replica/src/events.ts", imports: ["proto/src/program", "replica/src/messages"] },
-  { name: "replica/src/log.ts", imports: ["replica/src/events.ts"] },
+  { name: "replica/src/log.ts", imports: ["proto/src/program", "replica/src/events.ts"] },
   {
     name: "replica/src/metrics",
     imports: [...base, "proto/src/program", "proto/src/words"],

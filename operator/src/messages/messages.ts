@@ -32,6 +32,13 @@ export const messages = defineMessages({
     meaning: "The operator lost the lease, or did not stop in time. Kubernetes starts it again.",
     action: "None once. If it repeats, check the API server.",
   },
+  "operator.lines.lost": {
+    level: "error",
+    text: "{lines} lines of this log are lost, because standard output could not be written",
+    fields: { lines: "the number of lost lines" },
+    meaning: "The operator went on. It kept the first 4 MiB of lines, and dropped later ones.",
+    action: "Check the container runtime of the node, and the disk for its logs.",
+  },
   "store.condition": {
     level: "info",
     text: "{store}: {condition} is {status} ({reason}): {message}",
