@@ -1,3 +1,4 @@
+import { usageHint } from "@rstore/proto/words/usage-hint";
 import { Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
 import { addAccessCommands } from "./access-commands.ts";
@@ -72,7 +73,7 @@ Exit codes: 0 done, 1 error, 2 usage, 3 no such key, 4 not applied, 5 outcome un
 7 lock or leadership lost.
 The JSON output of every command: docs/reference/cli.md in the repository of rstore.`,
     )
-    .showHelpAfterError("(add --help for the usage)")
+    .showHelpAfterError(usageHint)
     .configureHelp({ showGlobalOptions: true });
   program.hook("preAction", (_program, command) => checkText(command, io));
   addKvCommands(program, io);

@@ -17,7 +17,7 @@ import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import type { ErrorDialect } from "./errors.ts";
-import { isTrailersOnly } from "./trailers-only.ts";
+import { isTrailersOnly, sendTrailersOnly } from "./trailers-only.ts";
 import {
   connectErrorBody,
   decodeGrpcRequest,
@@ -262,7 +262,7 @@ class FastCall implements StreamHandler {
     }
     const { stream, context } = this.#request;
     this.#setAnswered(0);
-    stream.start(Buffer.concat([answerHeaders(grpcHeaders, context.id), encodeHeaders(trailers)]), true);
+    sendTrailersOnly(stream, answerHeaders(grpcHeaders, context.id), trailers);
   }
 
   /** Responses have trailers in gRPC. They need no content-length, because each message contains its length. */

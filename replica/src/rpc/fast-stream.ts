@@ -17,7 +17,7 @@ import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
 import type { ErrorDialect } from "./errors.ts";
 import { RequestMessages } from "./request-messages.ts";
-import { isTrailersOnly } from "./trailers-only.ts";
+import { isTrailersOnly, sendTrailersOnly } from "./trailers-only.ts";
 import {
   decodeGrpcRequest,
   decodeMessage,
@@ -238,7 +238,7 @@ class FastStreamCall implements StreamHandler {
     if (!stream.isStarted) {
       const headers = answerHeaders(protocol.headers, context.id);
       if (trailers !== undefined && isTrailersOnly(trailers)) {
-        stream.start(Buffer.concat([headers, encodeHeaders(trailers)]), true);
+        sendTrailersOnly(stream, headers, trailers);
         return;
       }
       stream.start(headers);

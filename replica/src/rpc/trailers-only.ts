@@ -1,4 +1,6 @@
 import { Code } from "@connectrpc/connect";
+import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
+import type { ServerStream } from "@rstore/proto/http2/server-stream";
 
 const pushbackField = "grpc-retry-pushback-ms";
 
@@ -12,4 +14,13 @@ export const noRetry: Readonly<Record<string, string>> = { [pushbackField]: "-1"
  */
 export function isTrailersOnly(trailers: Readonly<Record<string, unknown>>): boolean {
   return trailers["grpc-status"] === String(Code.Unavailable) && trailers[pushbackField] === undefined;
+}
+
+/** Sends the whole response. `headers` are encoded. */
+export function sendTrailersOnly(
+  stream: ServerStream,
+  headers: Buffer,
+  trailers: Record<string, string>,
+): void {
+  stream.start(Buffer.concat([headers, encodeHeaders(trailers)]), true);
 }

@@ -1,4 +1,5 @@
 import { shortened } from "@rstore/proto/words/shortened";
+import { usageHint } from "@rstore/proto/words/usage-hint";
 import type {
   V1Container,
   V1ContainerState,
@@ -134,8 +135,7 @@ function optionAdvice(said: string, container: string | undefined): string {
  */
 function lastWords(log: string | undefined): string | undefined {
   const lines = log?.trim().replace(/\n +/g, "; ").split("\n");
-  // After an error of usage, `rstore` adds a hint, which does not name the cause.
-  const line = lines?.findLast((text) => !text.startsWith("(add --help"));
+  const line = lines?.findLast((text) => text !== usageHint);
   if (line === undefined || line === "") return undefined;
   try {
     const { message, msg } = JSON.parse(line) as { readonly message?: unknown; readonly msg?: unknown };
