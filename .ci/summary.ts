@@ -75,6 +75,7 @@ function describeFailures(file: string, results: Results): string[] {
   );
 }
 
+const failedPlaces: string[] = [];
 const totals = { passed: 0, failed: 0, skipped: values.skipped.length };
 const durations: FileDuration[] = [];
 for (const file of globSync("*/test-results*.json")) {
@@ -84,6 +85,7 @@ for (const file of globSync("*/test-results*.json")) {
     continue;
   }
   failures.push(...describeFailures(file, results));
+  failedPlaces.push(...results.failures.map(({ where }) => `${dirname(file)}/${where}`));
   durations.push(...results.durations.map((one) => ({ ...one, file: join(dirname(file), one.file) })));
   totals.passed += results.numPassedTests;
   totals.failed += results.numFailedTests;
@@ -98,6 +100,8 @@ for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).
 console.log();
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 for (const failure of failures) console.log(failure);
+// The text of one failure can fill all the lines that a CI service shows.
+for (const place of failedPlaces) console.log(`FAILED: ${place}`);
 if (totals.failed === 0) totals.failed = failures.length;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed > 0 ? 1 : 0;

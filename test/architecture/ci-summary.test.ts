@@ -62,6 +62,10 @@ it("the summary of CI names the slowest test files", () => {
   expect(summary).toMatch(/slowest test files.*\n +\d+ {2}proto\/a\.test\.ts\n/);
 });
 
+it("the summary of CI ends with the names of all failed tests", () => {
+  expect(summary).toMatch(/\nFAILED: proto\/a\.test\.ts > command\n(FAILED: .*\n)+\d+ passed.*\n$/);
+});
+
 it("the summary of CI shortens long values", () => {
   expect(summary).toContain("characters left out");
   expect(summary.length).toBeLessThan(10_000);

@@ -224,6 +224,8 @@ describe("stores on movable and on local volumes", () => {
       createWithoutReplacement(outliving),
     ]);
     await loseNode(cluster, fresh, await nodeUnderAll(fresh, nodes.slice(1)));
+    // The next test needs room on the last node.
+    await Promise.all(fresh.map(({ namespace }) => cluster.deleteNamespace(namespace)));
   });
 
   faultIt(
