@@ -4,6 +4,7 @@ import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
+import { revokeAdvice } from "./retry.ts";
 import { timerMaxMs } from "./timer-max.ts";
 import type { CallOptions, LeaseOptions } from "./types.ts";
 
@@ -122,7 +123,7 @@ export class Leases {
         ...this.#options(options),
         write: true,
         isIdempotent: true,
-        unknownAdvice: "the lease may have been revoked, and otherwise ends after its TTL",
+        unknownAdvice: revokeAdvice,
       });
     } catch (error) {
       // The lease has already ended, perhaps through an earlier attempt whose response was lost.

@@ -59,6 +59,7 @@ export function endsSession({ reason, facts }: AttemptError): boolean {
 const backoffFirstMs = 10;
 const backoffMaxMs = 500;
 export const writeAdvice = "the write may have been applied: read the key before you write again";
+export const revokeAdvice = "the lease may have been revoked, and otherwise ends after its TTL";
 /** A replica that serves answers within this time, usually far earlier. */
 const answerMaxMs = 100;
 

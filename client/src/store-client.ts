@@ -67,6 +67,7 @@ export class StoreClient extends Keyspace {
       {
         ...options,
         write: true,
+        unknownAdvice: "the history may have been compacted",
         pick: (nowMs) => this.#calls.endpoints.forLeader(nowMs),
         header: ({ header }) => header,
       },

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough, Writable } from "node:stream";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import type { Command } from "commander";
@@ -246,6 +247,20 @@ describe("keys", () => {
     expect((await rstore(["--timeout", "100ms", ...at("get", "a").slice(0, 2), "get", "a"])).code).toBe(6);
     const refused = await rstore(["--endpoints", "http://127.0.0.1:1", "--timeout", "100ms", "get", "a"]);
     expect(refused.code).toBe(6);
+  });
+
+  test.each([
+    ["role add app", "look at the users and roles"],
+    ["lease revoke 1", "the lease may have been revoked"],
+    ["compact 1", "the history may have been compacted"],
+  ])("%s with an unknown outcome does not advise to read a key", async (command, advice) => {
+    const lose = () => Promise.reject(new ConnectError("lost", Code.Unknown));
+    const replica = new FakeReplica();
+    replica.hooks = { access: { changeAccess: lose }, lease: { revoke: lose }, kv: { compact: lose } };
+    await replica.start();
+    onTestFinished(() => replica.stop());
+    const result = await rstore(["--endpoints", replica.url, ...command.split(" ")]);
+    expect(result).toMatchObject({ code: 5, stderr: expect.stringContaining(advice) });
   });
 
   test("invalid usage is code 2, and nothing is sent", async () => {

@@ -45,7 +45,11 @@ export class DirectCalls {
   call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: { readonly write?: boolean; readonly signal?: AbortSignal } = {},
+    options: {
+      readonly write?: boolean;
+      readonly unknownAdvice?: string;
+      readonly signal?: AbortSignal;
+    } = {},
   ): Promise<MessageShape<O>> {
     const only = this.#only;
     return callUnary(this.#endpoints, method, request, {

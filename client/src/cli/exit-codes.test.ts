@@ -21,7 +21,7 @@ it("the advice distinguishes an unknown host name from a replica that does not r
 it("a revision that is not reached is not reported as a missing majority", () => {
   const late = new RstoreError("deadline-exceeded", "it has 2", { facts: { revision: 2n } });
   expect(adviceFrom(late)).toMatch(/has not reached that revision yet/);
-  expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer"))).toMatch(/a majority/);
+  expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer"))).toMatch(/too busy.* a majority/);
 });
 
 it("a timeout after a refused connection is not reported as a missing majority", () => {

@@ -66,6 +66,8 @@ export function exitCodeFrom(error: unknown): number {
 }
 
 const majorityAdvice = "a majority of the voters must be up: see `rstore health` and `rstore status`.";
+const lateAdvice =
+  "the store is too busy for this --timeout, or lacks a majority of its voters: see `rstore health` and `rstore status`.";
 
 const authorityAdvice =
   "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE.";
@@ -138,7 +140,7 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";
       }
-      return error.facts.subject === "lag" ? undefined : (connectionAdvice(error) ?? majorityAdvice);
+      return error.facts.subject === "lag" ? undefined : (connectionAdvice(error) ?? lateAdvice);
     case "no-leader":
     case "no-quorum":
       return majorityAdvice;

@@ -39,8 +39,9 @@ async function probeRead(calls: DirectCalls): Promise<void> {
 
 async function probeWrite(calls: DirectCalls): Promise<void> {
   const request = { key: probeKey, expectedModRevision: impossibleRevision };
+  const unknownAdvice = "the write of this check changes nothing";
   try {
-    await calls.call(KvService.method.delete, request, { write: true });
+    await calls.call(KvService.method.delete, request, { write: true, unknownAdvice });
   } catch (error) {
     if (!(error instanceof RstoreError) || error.reason !== "compare-failed") throw error;
   }

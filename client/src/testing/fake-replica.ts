@@ -30,6 +30,7 @@ export interface FakeHooks {
   batch?: (request: BatchRequest) => Promise<undefined> | undefined;
   operation?: (operation: Operation) => OperationResult["result"] | undefined;
   kv?: Partial<ServiceImpl<typeof KvService>>;
+  access?: Partial<ServiceImpl<typeof AccessService>>;
   lease?: Partial<ServiceImpl<typeof LeaseService>>;
   cluster?: Partial<ServiceImpl<typeof ClusterService>>;
   maintenance?: Partial<ServiceImpl<typeof MaintenanceService>>;
@@ -128,6 +129,7 @@ export class FakeReplica {
         this.passwords.push(password);
         return { token: "token", ttlMs: 60_000n };
       },
+      ...this.hooks.access,
     });
     const { lease, watch, readBackup } = this.hooks;
     if (lease !== undefined) router.service(LeaseService, lease);

@@ -22,8 +22,9 @@ type Change = NonNullable<MessageInitShape<typeof ChangeAccessRequestSchema>["ch
 
 /** Makes one change, and prints what was done. */
 export async function change(context: CommandContext, wanted: Change, done: string): Promise<void> {
+  const unknownAdvice = "the change may have been made: look at the users and roles before you repeat it";
   const { accessRevision } = await DirectCalls.with(context, (calls) =>
-    calls.call(AccessService.method.changeAccess, { change: wanted }, { write: true }),
+    calls.call(AccessService.method.changeAccess, { change: wanted }, { write: true, unknownAdvice }),
   );
   await context.print({ accessRevision }, () => done);
 }

@@ -1,4 +1,5 @@
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
+import { revokeAdvice } from "../../retry.ts";
 import type { CommandContext } from "../context.ts";
 import { DirectCalls } from "../direct-calls.ts";
 
@@ -44,7 +45,8 @@ export class LeaseCalls {
   }
 
   async revoke(id: bigint): Promise<{ readonly revision: bigint; readonly deleted: bigint }> {
-    return this.#calls.call(LeaseService.method.revoke, { lease: id }, { write: true });
+    const options = { write: true, unknownAdvice: revokeAdvice };
+    return this.#calls.call(LeaseService.method.revoke, { lease: id }, options);
   }
 
   async get(id: bigint, withKeys: boolean): Promise<LeaseState> {
