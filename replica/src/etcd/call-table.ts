@@ -10,6 +10,7 @@ export interface LongContext {
   readonly callOptions: () => CallOptions;
   /** The caller wants an error if the member has no leader. */
   readonly needsLeader: boolean;
+  /** The call came through the JSON API, and not by gRPC. */
   readonly isJson?: boolean;
 }
 
