@@ -136,8 +136,11 @@ describe("examples/languages", () => {
     });
     // The client chooses a replica at random. Here it is the killed one.
     const chooseFirst = "import random\nrandom.choice = lambda items: items[0]\n";
-    it("python-etcd.md prints what it says", () =>
-      expectDocumentedOutput("python-etcd.md", "python", (program) => start(chooseFirst + program)));
+    const deadProxy = { http_proxy: "http://127.0.0.1:1", no_proxy: "" };
+    it("python-etcd.md prints what it says, also with http_proxy", () =>
+      expectDocumentedOutput("python-etcd.md", "python", (program) =>
+        start(chooseFirst + program, deadProxy),
+      ));
   });
 
   it.skipIf(announced(missingProgram("go")))(
