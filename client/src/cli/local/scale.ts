@@ -13,6 +13,7 @@ import {
   storeFilePath,
   storeFolder,
   writeReplicas,
+  writingInto,
 } from "@rstore/operator/local";
 import type { CliIo } from "../context.ts";
 import { plural } from "../plural.ts";
@@ -39,7 +40,7 @@ export async function scale(replicas: number, options: ScaleOptions, io: CliIo):
   const folder = storeFolder(io.cwd, options.data);
   if (!existsSync(keeperFilePath(folder))) throw noClusterError(folder);
   checkPortRanges(slotAddresses(replicas, readKeeperFile(folder)!, folder));
-  writeReplicas(folder, replicas);
+  await writingInto(folder, () => writeReplicas(folder, replicas), { mayChoose: false });
   if (isUnlocked(folder)) return { replicas, settled: false };
   const deadlineMs = performance.now() + options.waitMs;
   let told = "";

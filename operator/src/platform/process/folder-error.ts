@@ -17,17 +17,25 @@ const problems: Readonly<Record<string, string>> = {
   EEXIST: noFolder,
 };
 
-export function folderError(folder: string, problem: string, cause: unknown): LocalError {
-  return new LocalError(`${folder} ${problem}, or choose another folder with --data`, { cause });
+export function folderError(folder: string, problem: string, cause: unknown, mayChoose = true): LocalError {
+  const otherWay = mayChoose ? ", or choose another folder with --data" : "";
+  return new LocalError(`${folder} ${problem}${otherWay}`, { cause });
 }
 
-/** Runs a function that writes into the folder of a store, and explains system errors. */
-export async function writingInto<T>(folder: string, write: () => T | Promise<T>): Promise<T> {
+/**
+ * Runs a function that writes into the folder of a store, and explains system errors.
+ * @param mayChoose whether another folder would help
+ */
+export async function writingInto<T>(
+  folder: string,
+  write: () => T | Promise<T>,
+  { mayChoose = true } = {},
+): Promise<T> {
   try {
     return await write();
   } catch (cause) {
     const { code, syscall } = cause as NodeJS.ErrnoException;
     const problem = syscall === undefined || code === undefined ? undefined : problems[code];
-    throw problem === undefined ? cause : folderError(folder, problem, cause);
+    throw problem === undefined ? cause : folderError(folder, problem, cause, mayChoose);
   }
 }
