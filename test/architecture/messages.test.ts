@@ -53,6 +53,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
 
   it("have a limit if they are warnings that may repeat", () => {
     const once = [
+      "operator.lines.lost",
       "replica.hidden",
       "replica.leave.failed",
       "replica.lines.lost",

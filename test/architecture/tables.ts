@@ -322,6 +322,7 @@ export const folders: readonly Folder[] = [
       "operator/src/kube",
       "operator/src/member",
       "operator/src/platform",
+      "proto/src/words",
       "proto/src/words/shortened.ts",
     ],
     types: ["operator/src/plan"],
