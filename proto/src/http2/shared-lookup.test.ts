@@ -18,7 +18,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Returns the list that gets the results. */
+/** Starts lookups of a host. Each address or error code is added to the returned array when it arrives. */
 function ask(host: string, times = 1): unknown[] {
   const results: unknown[] = [];
   for (let time = 0; time < times; time++) {
@@ -35,13 +35,13 @@ test("a lookup that hangs is repeated once, and all callers get the first answer
   expect(results).toEqual(["192.0.2.7", "192.0.2.7", "192.0.2.7"]);
 });
 
-test("a lookup is not repeated while that of another name is in progress", () => {
+test("callers for one host share a single lookup while another host is being looked up", () => {
   ask("b.example");
   ask("c.example", 3);
   expect(hosts()).toEqual(["b.example", "c.example"]);
 });
 
-test("a name that got no answer has one lookup at a time, which leaves a thread for other names", () => {
+test("after the name server failed to answer for a host, only one lookup of it runs at a time", () => {
   const results = ask("d.example");
   lookups.pop()!.end(noAnswer);
   expect(results).toEqual(["EAI_AGAIN"]);
@@ -49,7 +49,7 @@ test("a name that got no answer has one lookup at a time, which leaves a thread 
   expect(hosts()).toEqual(["d.example"]);
 });
 
-test("only the last thousand names that got no answer are remembered", () => {
+test("the list of hosts without a DNS answer keeps only the newest 1,000", () => {
   for (let name = 0; name <= 1000; name++) {
     ask(`${name}.example`);
     lookups.pop()!.end(noAnswer);

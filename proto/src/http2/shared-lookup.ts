@@ -5,7 +5,7 @@ type Callback = Parameters<LookupFunction>[2];
 
 const UNANSWERED_MAX = 1000;
 
-/** One question for each lookup that has not ended. */
+/** The questions of the lookups in progress. A question is a host name together with the options of its lookup. */
 const running: string[] = [];
 const waiting = new Map<string, Callback[]>();
 /** The questions whose last lookup got no answer from a name server, oldest first. */
@@ -14,8 +14,9 @@ const unanswered = new Set<string>();
 /**
  * The option `lookup` for sockets: connections to one host share the lookup that is in progress.
  *
- * A lookup can't be canceled, takes ten seconds or more without an answer, and Node.js runs only two at a time by default.
- * With one for each attempt to connect, a single such name would delay all other names, and the end of the process.
+ * A DNS lookup can't be canceled, and takes ten seconds or more if the name server does not answer. Node.js runs only two
+ * at a time by default. If each attempt to connect started its own lookup, one unanswered name would fill the queue. Other
+ * names would then have to wait, and so would the exit of the process.
  */
 export const sharedLookup: LookupFunction = (host, options, callback) => {
   const question = JSON.stringify([host, options]);

@@ -1,2 +1,2 @@
-/** The last line that `rstore` prints after an error of usage. It does not name the cause. */
+/** `rstore` prints this line after the error message for wrong arguments. The operator skips it when it quotes the error. */
 export const usageHint = "(add --help for the usage)";

@@ -68,8 +68,9 @@ export async function* answerWatches(
   const session = new WatchSession(parts, stream);
   const close = (): void => stream.close();
   signal.addEventListener("abort", close);
-  // jetcd has a stream for each watch, and only ends its requests when the watch ends. Such streams would add up to the
-  // limit of the connection, where all calls wait. A caller over JSON disconnects instead.
+  // jetcd opens a stream for each watch. When the watch ends, it stops sending but leaves the stream open. A connection
+  // permits 4,096 open streams, and further calls wait, so the replica ends such a stream. Callers of the JSON API don't
+  // need this, because they disconnect.
   let isSpent = false;
   const closeIfSpent = (): undefined => {
     if (isJson || !session.isSpent) return;
@@ -96,7 +97,7 @@ export async function* answerWatches(
     session.end();
     const problem = await failed;
     if (problem !== undefined) throw problem.thrown;
-    // jetcd ignores an error of a closed watch. After a normal end, it would tell the listener a second time.
+    // jetcd ignores an error on the stream of a closed watch. A normal end would make it report the end of the watch twice.
     if (isSpent) throw etcdError("watchCanceled");
   } finally {
     signal.removeEventListener("abort", close);
@@ -138,7 +139,7 @@ class WatchSession {
     this.#stream = stream;
   }
 
-  /** Whether no response can follow: all requests are answered, and no watch is left. */
+  /** True if the caller has stopped sending, has received all responses, and has no active watch. */
   get isSpent(): boolean {
     return this.#hasAllRequests && this.#untaken === 0 && this.#watches.size === this.#ended.size;
   }

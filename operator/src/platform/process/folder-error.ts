@@ -23,8 +23,8 @@ export function folderError(folder: string, problem: string, cause: unknown, may
 }
 
 /**
- * Runs a function that writes into the folder of a store, and explains system errors.
- * @param mayChoose whether another folder would help
+ * Runs `write`. If it fails with a system error such as ENOSPC, throws an error that names the folder and says what to do.
+ * @param mayChoose whether the error also suggests another folder with `--data`
  */
 export async function writingInto<T>(
   folder: string,
