@@ -200,7 +200,7 @@ describe("a disk without room for both logs", () => {
   it("keeps the log in use when it fills up during the copy (B11)", async () => {
     const fatal: FatalError[] = [];
     let writes = 0;
-    await open({ fatal, machine: withFullLog(() => ++writes === 3) });
+    await open({ fatal, machine: withFailingLog("ENOSPC", () => ++writes === 3) });
     await seed(directory!, 900, 400);
     await directory!.log.append({ hardState: undefined, entries: entriesOf(901, 1500, 2, 2000) });
     await expect(directory!.moveLog()).rejects.toMatchObject({ code: "noSpace" });
@@ -210,24 +210,35 @@ describe("a disk without room for both logs", () => {
     await directory!.moveLog();
     expect(directory!.log.lastIndex()).toBe(1502n);
   });
-
-  function withFullLog(isFull: () => boolean): Machine {
-    const { files } = systemMachine;
-    return {
-      ...systemMachine,
-      files: {
-        ...files,
-        async openLogFile(path) {
-          const file = await files.openLogFile(path);
-          const { write } = file;
-          file.write = (data, position) => {
-            if (isFull())
-              return Promise.reject(Object.assign(new Error("no space left"), { code: "ENOSPC" }));
-            return write.call(file, data, position);
-          };
-          return file;
-        },
-      },
-    };
-  }
 });
+
+it("ends the process, and names the cause, if the disk refuses a write of the copy (B5)", async () => {
+  const fatal: FatalError[] = [];
+  let writes = 0;
+  await open({ fatal, machine: withFailingLog("EIO", () => ++writes === 3) });
+  await seed(directory!, 900, 400);
+  await directory!.log.append({ hardState: undefined, entries: entriesOf(901, 1500, 2, 2000) });
+  await expect(directory!.moveLog()).rejects.toMatchObject({ reason: "diskFailed" });
+  expect(fatal.map(({ message }) => message)).toEqual([
+    "the log could not be moved: a write to log/ failed: EIO",
+  ]);
+});
+
+function withFailingLog(code: string, fails: () => boolean): Machine {
+  const { files } = systemMachine;
+  return {
+    ...systemMachine,
+    files: {
+      ...files,
+      async openLogFile(path) {
+        const file = await files.openLogFile(path);
+        const { write } = file;
+        file.write = (data, position) => {
+          if (fails()) return Promise.reject(Object.assign(new Error(code), { code }));
+          return write.call(file, data, position);
+        };
+        return file;
+      },
+    },
+  };
+}

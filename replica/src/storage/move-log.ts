@@ -126,7 +126,7 @@ async function giveUp({ gate, layout, machine }: OpenContext, error: unknown): P
   const reason = error instanceof FatalError ? error.reason : diskReason(error);
   // A failing disk must not be trusted with the next append (B5).
   if (reason && reason !== "diskFull")
-    return gate.raise(reason, `the log could not be moved: ${error}`, error);
+    return gate.raise(reason, `the log could not be moved: ${(error as Error).message}`, error);
   await machine.files.remove(layout.log);
   if (!reason) return error;
   return new StorageError("noSpace", `the log is not moved: the disk is full; ${FULL_DISK_ADVICE}`, {
