@@ -37,6 +37,8 @@ describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_
     const load = new Load(others.map(({ clientUrl }) => clientUrl));
     onTestFinished(() => load.stop());
     await eventually("writes", () => load.done > 10, patience);
+    // A new member moves its log within seconds. A write of that move would hang with another message.
+    await eventually("its log is moved", () => leader.log().includes('"msgId":"log.moved"'), patience);
 
     await disk.freeze();
     await eventually(

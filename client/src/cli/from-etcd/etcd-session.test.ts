@@ -1,3 +1,4 @@
+import dns from "node:dns";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { Code } from "@connectrpc/connect";
@@ -47,10 +48,13 @@ test("a TLS handshake that hangs fails with an error that is retried", async () 
 describe("a connect that hangs, as behind a firewall that drops packets,", () => {
   function connecting(): { session: EtcdSession; failed: Promise<unknown> } {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
-    onTestFinished(() => void vi.useRealTimers());
     // The lookup never answers, so the socket stays in the state of connecting.
-    const options = { rejectUnauthorized: true, lookup: () => {} };
-    const session = new EtcdSession("https://etcd.example:2379", options);
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(() => {});
+    onTestFinished(() => {
+      vi.useRealTimers();
+      lookup.mockRestore();
+    });
+    const session = new EtcdSession("https://etcd.example:2379", {});
     return { session, failed: session.request("POST", "/", {}, {}).catch((error: unknown) => error) };
   }
 
