@@ -769,7 +769,7 @@ spec:
                       description: PriorityClass of the pods.
                       type: string
                       maxLength: 253
-                  description: Where the replicas run.
+                  description: Where the replicas run. The pod for backups has the same nodes and priority.
                 pod:
                   type: object
                   properties:

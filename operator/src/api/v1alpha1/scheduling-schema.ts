@@ -87,7 +87,7 @@ export const schedulingSchema = z
       ),
     priorityClassName: z.string().max(253).optional().describe("PriorityClass of the pods."),
   })
-  .describe("Where the replicas run.");
+  .describe("Where the replicas run. The pod for backups has the same nodes and priority.");
 
 /** A NetworkPolicyPeer (networking.k8s.io/v1). */
 export const networkPeer = z.object({

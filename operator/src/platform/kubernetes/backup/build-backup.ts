@@ -61,7 +61,7 @@ export function backupAccount(store: Store): string {
 }
 
 /**
- * One pod that follows the store. It has the image, the nodes and the user of the replicas.
+ * One pod that follows the store. It has the image, the nodes, the priority and the user of the replicas.
  * @param replicas the template of the replicas' pods
  * @param authority the certificate that the pod reads at its start. Another one restarts it
  */
@@ -75,6 +75,8 @@ export function buildBackupDeployment(
   const [replica] = replicas!.containers;
   const { everySeconds, fullEverySeconds, keepDays } = backup;
   const identity = identityOf(store);
+  // Affinities to pods are about the places of replicas, and could leave no node for this pod.
+  const nodeAffinity = replicas!.affinity?.nodeAffinity;
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
@@ -101,6 +103,8 @@ export function buildBackupDeployment(
           securityContext: replicas!.securityContext!,
           ...(replicas!.imagePullSecrets && { imagePullSecrets: replicas!.imagePullSecrets }),
           ...(replicas!.nodeSelector && { nodeSelector: replicas!.nodeSelector }),
+          ...(nodeAffinity && { affinity: { nodeAffinity } }),
+          ...(replicas!.priorityClassName && { priorityClassName: replicas!.priorityClassName }),
           // Kubernetes applies the first toleration that matches a taint.
           tolerations: [...tolerations, ...(replicas!.tolerations ?? [])],
           containers: [

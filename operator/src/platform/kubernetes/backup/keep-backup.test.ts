@@ -88,6 +88,21 @@ it("the pod leaves a lost node after 30 s, also if the replicas tolerate it for 
   expect(tolerations).toContainEqual(forEver);
 });
 
+it("the pod has the nodes and the priority of the replicas, but not their affinity to pods", () => {
+  const matchExpressions = [{ key: "pool", operator: "In", values: ["stores"] }];
+  const nodeAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
+  };
+  const apart = { topologyKey: "kubernetes.io/hostname", labelSelector: {} };
+  const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [apart] };
+  const scheduling = { affinity: { nodeAffinity, podAntiAffinity }, priorityClassName: "high" };
+  const store = storeFrom({ ...resource, spec: { backup, scheduling } as never });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  const { spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
+  expect(spec!.affinity).toEqual({ nodeAffinity });
+  expect(spec!.priorityClassName).toBe("high");
+});
+
 it("a changed pod does not wait for an old one, which never ends on a lost node", () => {
   const store = storeFrom({ ...resource, spec: { backup } });
   const { template } = buildPodTemplate(store, "rstore-replica:1");
