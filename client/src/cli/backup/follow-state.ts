@@ -2,6 +2,8 @@ import type { BackupEntry } from "./targets/backup-name.ts";
 
 /** How far the backups reach, and why the last attempt failed. */
 export interface FollowReport {
+  /** The cluster of the newest backup. */
+  readonly clusterId: string | undefined;
   /** A restore can reach the times between these two; undefined: there is no backup yet. */
   readonly oldestTime: string | undefined;
   readonly newestTime: string | undefined;
@@ -56,6 +58,7 @@ export class FollowState {
     const newest = this.#newest;
     const oldestMs = newest && this.#oldestMs.get(newest.clusterId);
     return {
+      clusterId: newest?.clusterId,
       oldestTime: oldestMs === undefined ? undefined : new Date(oldestMs).toISOString(),
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,

@@ -261,6 +261,7 @@ it("the state says from when to when a restore is possible, and why the last att
   const { target, state } = await follow(source, 3_600_000);
   await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
   const [copy] = target.entries;
+  expect(state.report.clusterId).toBe("00000000000000c1");
   await eventually(() => expect(state.report.oldestTime).toBe(new Date(copy!.timeMs).toISOString()));
   // Time goes on without changes, too.
   const { newestTime } = state.report;

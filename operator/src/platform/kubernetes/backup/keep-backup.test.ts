@@ -73,9 +73,9 @@ function answer(report: object): Promise<void> {
   return new Promise((resolve) => server!.listen(4201, ip, () => resolve()));
 }
 
-async function runPod(status: object = {}): Promise<void> {
+async function runPod(status: object = {}, name = "demo-backup-x"): Promise<void> {
   const labels = { "app.kubernetes.io/name": "rstore-backup", "app.kubernetes.io/instance": "demo" };
-  const metadata = { name: "demo-backup-x", namespace: "shop", labels };
+  const metadata = { name, namespace: "shop", labels };
   await client.create({ apiVersion: "v1", kind: "Pod", metadata, status: { podIP: ip, ...status } } as never);
 }
 
@@ -151,6 +151,53 @@ it("the NetworkPolicy admits the backup pod when it limits clients", () => {
   const spec = { backup, networkPolicy: { clients: [{ podSelector: { matchLabels: { app: "web" } } }] } };
   const { spec: policy } = buildNetworkPolicy(storeFrom({ ...resource, spec }), operator) as V1NetworkPolicy;
   expect(JSON.stringify(policy?.ingress?.[1])).toContain("rstore-backup");
+});
+
+it("removes its NetworkPolicy when policies are switched off, and leaves that of others alone", async () => {
+  const spec = { backup, networkPolicy: { enabled: false } };
+  await keep({ backup }, 0);
+  await keep(spec, 1);
+  expect([...client.objects.keys()]).toEqual(["ReplicatedStore shop/demo", deployment]);
+  const metadata = { name: "demo-backup", namespace: "shop" };
+  await client.create({ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata });
+  expect((await keep(spec, 2)).findings).toEqual([]);
+  expect(client.objects.has("NetworkPolicy shop/demo-backup")).toBe(true);
+});
+
+it.each(["Failed", "Succeeded"])("ignores an evicted pod that stays in the phase %s", async (phase) => {
+  const ended = { name: "backup", state: { terminated: { exitCode: 137 } }, restartCount: 1 };
+  await runPod({ phase, podIP: ip.replace(/9$/, "8"), containerStatuses: [ended] }, "demo-backup-a");
+  await runPod({ phase: "Running" });
+  const report = { newestTime: "2026-01-01T00:00:00.000Z" };
+  await answer(report);
+  const { memory, findings } = await keep({ backup }, 0);
+  expect(findings).toEqual([]);
+  expect(backupStatus({}, memory)).toEqual(report);
+});
+
+it.each([
+  { clusterId: "c2", newestTime: "2026-01-01T00:01:00.000Z" },
+  { problem: "the bucket of another store is gone" },
+])("does not report the backups of another store, whose pod now has the address: %j", async (other) => {
+  const state = { waiting: { reason: "ImagePullBackOff" } };
+  await runPod({ podIP: undefined, containerStatuses: [{ name: "backup", state }] });
+  await answer(other);
+  const report = { newestTime: "2026-01-01T00:00:00.000Z" };
+  const { memory } = await keep({ backup }, 0, { sinceMs: startMs, ip, report });
+  const { findings } = await keep({ backup }, 60, memory);
+  expect(backupStatus({}, memory)).toEqual(report);
+  expect(findings).toMatchObject([
+    { reason: "BackupLate", message: expect.stringContaining("does not run") },
+  ]);
+});
+
+it("reports the problem of a pod whose last backup is of the cluster before a recovery, but not its times", async () => {
+  await runPod();
+  await answer({ clusterId: "c0", newestTime: "2026-01-01T00:00:00.000Z", problem: "access denied" });
+  const { memory } = await keep({ backup }, 0);
+  expect((await keep({ backup }, 60, memory)).findings[0]?.message).toBe(
+    "there is no backup yet: access denied",
+  );
 });
 
 it("reports how far the backups reach, and reads nothing from the API server while the pod answers", async () => {

@@ -5,7 +5,7 @@ import type { KubernetesObject, V1Deployment, V1Pod, V1PodTemplateSpec } from ".
 import type { Finding } from "../../../plan/outcome.ts";
 import type { AppliedObjects } from "../applied-objects.ts";
 import { applyOwn } from "../apply-own.ts";
-import { names } from "../names.ts";
+import { labelSelectorOf, names } from "../names.ts";
 import { replicaFromPod } from "../observe-pod.ts";
 import type { OperatorPeer } from "../operator-peer.ts";
 import { obstacleFrom } from "../ownership.ts";
@@ -33,6 +33,9 @@ const PATIENCE_MS = 900_000;
  * may take as long.
  */
 const FAILURE_PATIENCE_MS = 60_000;
+
+const deploymentKind = { apiVersion: "apps/v1", kind: "Deployment" };
+const policyKind = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" };
 
 /** What is known of the backups of a store between reconciles. Losing it does no harm. */
 export interface BackupMemory {
@@ -84,7 +87,8 @@ export async function keepBackup(
     return { memory: undefined, findings: findings ?? [] };
   }
   // There is nothing to back up yet.
-  if (status.current.clusterId === undefined) return { memory: undefined, findings: [] };
+  const { clusterId } = status.current;
+  if (clusterId === undefined) return { memory: undefined, findings: [] };
   const memory = before ?? { sinceMs: nowMs };
   const isFresh =
     memory.ip !== undefined && memory.checkedMs !== undefined && nowMs < memory.checkedMs + CHECK_EVERY_MS;
@@ -93,7 +97,7 @@ export async function keepBackup(
     if (findings !== undefined && findings.length > 0) return { memory, findings };
     if (findings !== undefined) memory.checkedMs = nowMs;
   }
-  await ask(parts, memory);
+  await ask(parts, memory, clusterId);
   return { memory, findings: findLate(parts, memory) };
 }
 
@@ -133,6 +137,7 @@ async function keepObjects(
       assertMayAct();
       await applyOwn(parts, object, found);
     }
+    if (!networkPolicy.enabled) await removeOwn(parts, policyKind);
     return [];
   });
 }
@@ -159,20 +164,22 @@ async function unlessRefused(
 }
 
 async function removeBackup(parts: BackupParts): Promise<readonly Finding[]> {
-  const { client, store, status, assertMayAct } = parts;
-  for (const [apiVersion, kind] of [
-    ["apps/v1", "Deployment"],
-    ["networking.k8s.io/v1", "NetworkPolicy"],
-  ] as const) {
-    const ref = refOf(store, { apiVersion, kind });
-    const found = await client.read(ref);
-    if (found === undefined || obstacleFrom(store, found, backupObjectLabels(store)) !== undefined) continue;
-    assertMayAct();
-    await client.delete(ref, { uid: found.metadata?.uid ?? "" });
-  }
-  assertMayAct();
-  await status.write({ backup: undefined });
+  await removeOwn(parts, deploymentKind);
+  await removeOwn(parts, policyKind);
+  parts.assertMayAct();
+  await parts.status.write({ backup: undefined });
   return [];
+}
+
+async function removeOwn(
+  { client, store, assertMayAct }: BackupParts,
+  kind: KubernetesObject,
+): Promise<void> {
+  const ref = refOf(store, kind);
+  const found = await client.read(ref);
+  if (found === undefined || obstacleFrom(store, found, backupObjectLabels(store)) !== undefined) return;
+  assertMayAct();
+  await client.delete(ref, { uid: found.metadata?.uid ?? "" });
 }
 
 function refOf(store: Store, { apiVersion = "", kind = "" }: KubernetesObject) {
@@ -180,31 +187,28 @@ function refOf(store: Store, { apiVersion = "", kind = "" }: KubernetesObject) {
 }
 
 /**
- * Looks for the pod again when it does not answer, or has nothing to report yet. A pod that waits for a timeout of S3 answers
- * in this way until it ends, and again after its restart.
+ * Looks for the pod again unless the known address reports backups of this cluster. A pod that waits for a timeout of S3 reports
+ * nothing until it ends, and again after its restart.
  */
-async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
-  const { client, store, nowMs } = parts;
-  const known = memory.ip === undefined ? undefined : await askBackup(memory.ip);
+async function ask(parts: BackupParts, memory: BackupMemory, clusterId: string): Promise<void> {
+  const { store, nowMs } = parts;
+  const askPod = async () => (memory.ip === undefined ? undefined : askBackup(memory.ip, clusterId));
+  let report = await askPod();
   let isRunning = false;
-  if (known?.newestTime === undefined && known?.problem === undefined) {
-    const labelSelector = Object.entries(backupLabels(store))
-      .map(([key, value]) => `${key}=${value}`)
-      .join(",");
-    const { namespace } = store;
-    const { items } = await client.list<V1Pod>(
-      { apiVersion: "v1", kind: "Pod" },
-      { namespace, labelSelector },
-    );
-    const pods = items.filter(({ metadata }) => !metadata?.deletionTimestamp);
-    memory.ip = pods.find(({ status }) => status?.podIP)?.status?.podIP;
+  memory.failure = undefined;
+  if (report?.newestTime === undefined) {
+    const pods = await listLivePods(parts);
+    const ip = pods.find(({ status }) => status?.podIP)?.status?.podIP;
+    if (ip !== memory.ip) {
+      memory.ip = ip;
+      report = await askPod();
+    }
     isRunning = pods.some((pod) => replicaStatus(pod)?.state?.running !== undefined);
-    const failures = await Promise.all(pods.map((pod) => failureOf(parts, pod)));
-    memory.failure = memory.refusal ?? failures.find((failure) => failure !== undefined);
-  } else {
-    memory.failure = undefined;
+    if (report?.problem === undefined) {
+      const failures = await Promise.all(pods.map((pod) => failureOf(parts, pod)));
+      memory.failure = memory.refusal ?? failures.find((failure) => failure !== undefined);
+    }
   }
-  const report = known ?? (memory.ip === undefined ? undefined : await askBackup(memory.ip));
   const isFailing = report === undefined && memory.failure !== undefined;
   memory.failingSinceMs = isFailing ? (memory.failingSinceMs ?? nowMs) : undefined;
   // The pod answers only after it has listed the backups, which may hang.
@@ -213,6 +217,18 @@ async function ask(parts: BackupParts, memory: BackupMemory): Promise<void> {
   memory.report = report === undefined ? { ...memory.report, problem } : report;
   const hasProblem = isSilent || report?.problem !== undefined;
   memory.problemSinceMs = hasProblem ? (memory.problemSinceMs ?? nowMs) : undefined;
+}
+
+/** A pod that the kubelet has evicted, or ended for a shutdown of its node, stays beside its successor, with its old address. */
+async function listLivePods({ client, store }: BackupParts): Promise<readonly V1Pod[]> {
+  const { items } = await client.list<V1Pod>(
+    { apiVersion: "v1", kind: "Pod" },
+    { namespace: store.namespace, labelSelector: labelSelectorOf(backupLabels(store)) },
+  );
+  return items.filter(
+    ({ metadata, status }) =>
+      !metadata?.deletionTimestamp && status?.phase !== "Failed" && status?.phase !== "Succeeded",
+  );
 }
 
 function explainSilence(store: Store): string {
