@@ -116,16 +116,17 @@ function dataCorrupt(timing: Timing): Alert {
     name: "RstoreDataCorrupt",
     severity: "critical",
     expr:
-      `max ${byReplica} (rstore_replica_problem{kind="disk-refused"}) == 1 ` +
+      `max ${byReplica} (rstore_replica_problem{kind=~"disk-refused|directory-lost"}) == 1 ` +
       `or ${exitedWith([73, 80], timing)} ` +
       `or on (namespace, store) max ${byStore} (rstore_operator_store_replicas_reported{report="damaged"}) > 0`,
     for: timing.duration("1m"),
     summary: `The data of a replica of ${aStore} is damaged`,
     description:
-      `A replica of ${aStore} has a damaged or outdated disk, or its state differs from its leader's: its problem or its ` +
+      `A replica of ${aStore} has a damaged, outdated or lost disk, or its state differs from its leader's: its problem or its ` +
       "last exit code says which.",
     fires: [
       { series: problem("disk-refused"), at: "5m", labels: replicaLabels(0) },
+      { series: problem("directory-lost"), at: "5m", labels: replicaLabels(0) },
       { series: exits(73), at: "70m", labels: replicaLabels(0) },
       { series: exits(80), at: "70m", labels: replicaLabels(0) },
       { series: reported("damaged"), at: "5m", labels: storeLabels },

@@ -163,13 +163,13 @@ groups:
           description: '{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} was started {{ $value | printf "%.0f" }} times in 15 minutes.'
           runbook: docs/runbooks/replicas.md#rstorereplicarestarts
       - alert: RstoreDataCorrupt
-        expr: max by (namespace, store, replica) (rstore_replica_problem{kind="disk-refused"}) == 1 or max by (namespace, store, replica) (label_replace(kube_pod_container_status_last_terminated_exitcode{container="replica"} == 73 or kube_pod_container_status_last_terminated_exitcode{container="replica"} == 80, "replica", "$1", "pod", "(.+)") * on (namespace, replica) group_left (store) max by (namespace, store, replica) (up{job="rstore"} * 0 + 1)) unless on (namespace, store, replica) (min_over_time(rstore_replica_ready[1h]) == 1 and on (namespace, store, replica) time() - process_start_time_seconds{job="rstore"} > 3600) or on (namespace, store) max by (namespace, store) (rstore_operator_store_replicas_reported{report="damaged"}) > 0
+        expr: max by (namespace, store, replica) (rstore_replica_problem{kind=~"disk-refused|directory-lost"}) == 1 or max by (namespace, store, replica) (label_replace(kube_pod_container_status_last_terminated_exitcode{container="replica"} == 73 or kube_pod_container_status_last_terminated_exitcode{container="replica"} == 80, "replica", "$1", "pod", "(.+)") * on (namespace, replica) group_left (store) max by (namespace, store, replica) (up{job="rstore"} * 0 + 1)) unless on (namespace, store, replica) (min_over_time(rstore_replica_ready[1h]) == 1 and on (namespace, store, replica) time() - process_start_time_seconds{job="rstore"} > 3600) or on (namespace, store) max by (namespace, store) (rstore_operator_store_replicas_reported{report="damaged"}) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: The data of a replica of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} is damaged
-          description: "A replica of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} has a damaged or outdated disk, or its state differs from its leader's: its problem or its last exit code says which."
+          description: "A replica of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} has a damaged, outdated or lost disk, or its state differs from its leader's: its problem or its last exit code says which."
           runbook: docs/runbooks/replicas.md#rstoredatacorrupt
       - alert: RstoreStoreFetchedAgain
         expr: max by (namespace, store, replica) (rstore_replica_problem{kind="store-lost"}) == 1 or max by (namespace, store, replica) (label_replace(kube_pod_container_status_last_terminated_exitcode{container="replica"} == 74, "replica", "$1", "pod", "(.+)") * on (namespace, replica) group_left (store) max by (namespace, store, replica) (up{job="rstore"} * 0 + 1)) unless on (namespace, store, replica) (min_over_time(rstore_replica_ready[1h]) == 1 and on (namespace, store, replica) time() - process_start_time_seconds{job="rstore"} > 3600)

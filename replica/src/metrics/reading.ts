@@ -1,7 +1,7 @@
 import type { AnswerState, Identity, ReplicaStatus } from "../runtime/replica-api.ts";
 import type { PeerStats } from "../transport/types.ts";
 
-/** Reasons why a replica refuses all or some requests. */
+/** Reasons why a replica refuses all or some requests, or may lose its data. */
 export const problemKinds = [
   "stopping",
   "resetting",
@@ -14,6 +14,7 @@ export const problemKinds = [
   "quota",
   "disk-low",
   "disk-full",
+  "directory-lost",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

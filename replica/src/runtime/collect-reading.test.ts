@@ -53,6 +53,7 @@ function read(change: {
   lifecycle?: object;
   disk?: object;
   refused?: boolean;
+  isInPlace?: boolean;
 }) {
   const sample = replicaReading();
   const usage = { usedBytes: 10, fileBytes: 30 };
@@ -77,11 +78,16 @@ function read(change: {
     replica,
     lifecycle,
     disk: { report: { ...report, ...change.disk } },
+    place: { isInPlace: change.isInPlace ?? true },
     clock: { nowMs: () => 5000 },
-    peers: [peerReading(2n), peerReading(3n)],
+    transport: { stats: () => [peerReading(2n), peerReading(3n)] },
   };
   return collectReading(parts as unknown as ReadingParts);
 }
+
+it("a data directory that was deleted under a serving replica is a problem in the metrics", () => {
+  expect(read({ isInPlace: false })).toMatchObject({ ready: true, problems: ["directory-lost"] });
+});
 
 describe("failures that a leader tolerates", () => {
   const tolerated = (member: MemberFake) => read({ member })?.member?.failuresTolerated;

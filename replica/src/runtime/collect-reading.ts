@@ -15,18 +15,14 @@ export interface ReadingParts {
   readonly replica: Replica;
   readonly lifecycle: Lifecycle;
   readonly disk: DiskWatch;
+  readonly place: { readonly isInPlace: boolean };
   readonly clock: Pick<Clock, "nowMs">;
-  readonly peers: readonly PeerStats[];
+  readonly transport: { stats(): readonly PeerStats[] };
 }
 
 /** The state of the replica for a scrape, read from memory only. Undefined during a reset. */
-export function collectReading({
-  replica,
-  lifecycle,
-  disk,
-  clock,
-  peers,
-}: ReadingParts): ReplicaReading | undefined {
+export function collectReading(parts: ReadingParts): ReplicaReading | undefined {
+  const { replica, lifecycle, disk, clock, transport } = parts;
   if (lifecycle.resetting) return undefined;
   const { member } = lifecycle;
   const status = replica.status();
@@ -35,14 +31,14 @@ export function collectReading({
     state: replica.answerState(),
     status,
     ready: replica.readiness().length === 0,
-    problems: problemsOf(lifecycle, disk, status.diskRefused),
+    problems: problemsOf(parts, status.diskRefused),
     member: member === undefined ? undefined : readMember(member, clock.nowMs()),
     disk: readDisk(lifecycle.directory, disk),
-    peers: peers.map((peer) => ({ ...peer, name: member?.record(peer.memberId)?.name ?? "" })),
+    peers: transport.stats().map((peer) => ({ ...peer, name: member?.record(peer.memberId)?.name ?? "" })),
   };
 }
 
-function problemsOf(lifecycle: Lifecycle, disk: DiskWatch, diskRefused: boolean): readonly ProblemKind[] {
+function problemsOf({ lifecycle, disk, place }: ReadingParts, diskRefused: boolean): readonly ProblemKind[] {
   const { member } = lifecycle;
   const { state, reason } = disk.report;
   const isBlank = member === undefined && !lifecycle.isRemoved && lifecycle.recovery === undefined;
@@ -58,6 +54,7 @@ function problemsOf(lifecycle: Lifecycle, disk: DiskWatch, diskRefused: boolean)
     quota: state === "low" && reason === "quota",
     "disk-low": state === "low" && reason === "disk",
     "disk-full": state === "full",
+    "directory-lost": !place.isInPlace,
   };
   return (Object.keys(holds) as ProblemKind[]).filter((kind) => holds[kind]);
 }

@@ -30,6 +30,10 @@ export class DirectoryWatch {
     clearInterval(this.#timer);
   }
 
+  get isInPlace(): boolean {
+    return this.#isInPlace;
+  }
+
   problems(): readonly string[] {
     if (this.#isInPlace) return [];
     return [
