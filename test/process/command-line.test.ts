@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { announced } from "@rstore/proto/testing/skips";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
@@ -173,6 +174,24 @@ describe("the command line with real replicas", () => {
     expect(holder.stderr).toMatch(new RegExp(`lost the lock locks/b: .*${lease}.* has ended`));
     await eventually("the inner shell has ended", () => !isAlive(innerPid));
   });
+
+  it.skipIf(announced(process.platform !== "linux" && "it needs Linux"))(
+    "after a signal, a lock is kept until the programs of its script have ended",
+    async () => {
+      // The outer shell ends at SIGTERM at once. The inner one goes on until SIGUSR1.
+      const inner = `trap : TERM; trap exit USR1; echo "inner $$"; while :; do sleep 0.1; done`;
+      const holder = start(["lock", "locks/c", "--", "sh", "-c", `sh -c '${inner}'; :`]);
+      await holder.prints("inner ");
+      const pid = Number(/inner (\d+)/.exec(holder.stdout)![1]);
+      onTestFinished(() => void (isAlive(pid) && process.kill(pid, "SIGKILL")));
+      holder.child.kill("SIGTERM");
+      await eventually("the holder waits", () => holder.stderr.includes("waiting for processes that sh"));
+      expect(await start(["lock", "locks/c", "--wait", "0", "--", "true"]).code).toBe(4);
+      process.kill(pid, "SIGUSR1");
+      expect(await holder.code).toBe(143);
+      expect(await start(["lock", "locks/c", "--wait", "0", "--", "true"]).code).toBe(0);
+    },
+  );
 
   it("elect shows the leader to other clients", async () => {
     const observer = start(["elect", "leaders/a", "--observe"]);

@@ -1,9 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isatty } from "node:tty";
 import type { CliIo } from "./context.ts";
 import { clearProgressBar } from "./copy/progress-bar.ts";
-import { Descendants } from "./descendants.ts";
+import { Descendants, runningInGroup } from "./descendants.ts";
 import { CliError } from "./exit-codes.ts";
 import { isUnderNohup } from "./nohup.ts";
 
@@ -15,6 +16,11 @@ const signalBaseCode = 128;
 const passed = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
 /** A terminal sends these to every process in its foreground group. */
 const fromTerminal: ReadonlySet<NodeJS.Signals> = new Set(["SIGINT", "SIGQUIT"]);
+/** Programs often take the other signals as a request to reload or to report. */
+const ending: ReadonlySet<NodeJS.Signals> = new Set(["SIGINT", "SIGTERM", "SIGQUIT"]);
+
+const findDescendantsMs = 1_000;
+const restPollMs = 100;
 
 interface ChildOptions {
   readonly env: Readonly<Record<string, string>>;
@@ -27,6 +33,8 @@ export class ChildCommand {
   readonly #child: ChildProcess;
   /** Undefined if the command has its own process group. */
   readonly #descendants: Descendants | undefined;
+  #wasAskedToEnd = false;
+  #wasKilled = false;
   /** The exit code as a shell reports it. Rejects if the command can't be started. */
   readonly exitCode: Promise<number>;
 
@@ -40,7 +48,13 @@ export class ChildCommand {
       detached: !hasTerminal,
     });
     const { pid } = this.#child;
-    if (hasTerminal && pid !== undefined) this.#descendants = new Descendants(pid);
+    if (hasTerminal && pid !== undefined) {
+      const descendants = new Descendants(pid);
+      this.#descendants = descendants;
+      // Ctrl-C can end a shell before this process gets the signal. The shell's children then have another parent.
+      const timer = setInterval(() => descendants.findRunning(), findDescendantsMs);
+      this.#child.on("exit", () => clearInterval(timer));
+    }
     this.exitCode = new Promise((resolve, reject) => {
       this.#child.on("error", (error: NodeJS.ErrnoException) => {
         if (this.#child.pid !== undefined) return;
@@ -58,20 +72,39 @@ export class ChildCommand {
 
   /** Signals the command and what it has started. */
   kill(signal: NodeJS.Signals): void {
-    const { pid, exitCode, signalCode } = this.#child;
-    if (pid === undefined || exitCode !== null || signalCode !== null) return;
-    send(signal, this.#descendants === undefined ? [-pid] : [pid, ...this.#descendants.running]);
+    const { pid } = this.#child;
+    if (pid === undefined) return;
+    this.#wasAskedToEnd ||= ending.has(signal);
+    this.#wasKilled ||= signal === "SIGKILL";
+    if (this.#descendants === undefined) send(signal, [-pid]);
+    else send(signal, [...(this.#hasExited ? [] : [pid]), ...this.#descendants.findRunning()]);
   }
 
-  /** Kills processes that the command started and left running. */
-  killRest(): void {
-    const { pid } = this.#child;
-    if (pid !== undefined) send("SIGKILL", this.#descendants?.running ?? [-pid]);
+  /**
+   * Waits for the processes that an interrupted command has left: a shell ends at a signal at once, while its program
+   * still shuts down. A command that ends by itself may leave a daemon on purpose. Call this after the exit.
+   */
+  async waitForRest(): Promise<void> {
+    if (!this.#wasAskedToEnd && this.#child.signalCode === null) return;
+    while (!this.#wasKilled && this.findRest().length > 0) await sleep(restPollMs);
+  }
+
+  /** The ids of the processes that the command has left running. */
+  findRest(): readonly number[] {
+    return this.#descendants?.findRunning() ?? runningInGroup(this.#child.pid!);
   }
 
   /** Forwards a signal that this process received. */
   pass(signal: NodeJS.Signals): void {
-    if (this.#descendants === undefined || !fromTerminal.has(signal)) this.kill(signal);
+    this.#wasAskedToEnd ||= ending.has(signal);
+    if (!fromTerminal.has(signal)) this.kill(signal);
+    // The background jobs of a script ignore the signals of a terminal.
+    else if (this.#hasExited) this.kill("SIGTERM");
+    else if (this.#descendants === undefined) this.kill(signal);
+  }
+
+  get #hasExited(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 }
 

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 interface Started {
   readonly parent: number;
+  readonly group: number;
   /** Tells a process from a later one with the same id. */
   readonly time: string;
 }
@@ -18,8 +19,8 @@ export class Descendants {
     if (started !== undefined) this.#times.set(root, started.time);
   }
 
-  /** The ids of the descendants that still run. */
-  get running(): readonly number[] {
+  /** Finds new descendants, and returns the ids of all that still run. */
+  findRunning(): readonly number[] {
     const all = startedProcesses();
     for (const [pid, time] of this.#times) if (all.get(pid)?.time !== time) this.#times.delete(pid);
     for (let before = -1; before < this.#times.size; ) {
@@ -28,6 +29,11 @@ export class Descendants {
     }
     return [...this.#times.keys()].filter((pid) => pid !== this.#root);
   }
+}
+
+/** The ids of the processes that run in a process group. Only Linux has /proc: elsewhere none is found. */
+export function runningInGroup(id: number): readonly number[] {
+  return [...startedProcesses()].filter(([, { group }]) => group === id).map(([pid]) => pid);
 }
 
 function startedProcesses(): ReadonlyMap<number, Started> {
@@ -50,7 +56,9 @@ function startedFrom(pid: string): Started | undefined {
     const text = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The second field is the name in parentheses, which may contain any character.
     const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    return { parent: Number(fields[1]), time: fields[19]! };
+    // An orphan stays a zombie in a container whose first process does not collect it.
+    if (fields[0] === "Z") return undefined;
+    return { parent: Number(fields[1]), group: Number(fields[2]), time: fields[19]! };
   } catch {
     return undefined;
   }

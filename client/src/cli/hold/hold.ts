@@ -20,6 +20,8 @@ export interface HoldOptions {
 
 /** A command that does not end after SIGTERM is killed after this time. */
 const endPatienceMs = 5_000;
+/** The time after which the user is told that the turn is kept for processes that the command has left. */
+const restNoteMs = 1_000;
 /** The timeout of the request that checks whether the cluster answers, after the wait was over. */
 const answerMaxMs = 2_000;
 
@@ -110,13 +112,26 @@ class Holder {
     turn.signal.addEventListener("abort", end, { once: true });
     try {
       const code = await child.exitCode;
+      await this.#waitForRest(child);
       if (!turn.signal.aborted) return code;
-      child.killRest();
+      child.kill("SIGKILL");
       return exitCodes.lost;
     } finally {
+      this.#child = undefined;
       turn.signal.removeEventListener("abort", end);
       clearTimeout(timer);
     }
+  }
+
+  async #waitForRest(child: ChildCommand): Promise<void> {
+    const timer = setTimeout(() => {
+      const pids = child.findRest().join(", ");
+      const program = this.#options.command[0];
+      if (pids !== "")
+        this.#context.progress(`rstore: waiting for processes that ${program} has started: ${pids}`);
+    }, restNoteMs);
+    await child.waitForRest();
+    clearTimeout(timer);
   }
 
   #lost({ signal }: Turn): CliError {
