@@ -79,3 +79,14 @@ test("an observer reports the leader in another cluster, whose revision is lower
   replace();
   expect((await observer.next()).value).toBe("new");
 });
+
+test("an observer reports a new value of the same leader", async () => {
+  const { store, replace } = replacedStore(
+    { revision: 2n, key: "a", text: "host:1", lease: 0xan },
+    { revision: 3n, key: "a", text: "host:2", lease: 0xan },
+  );
+  const observer = leaders(store, "billing");
+  expect((await observer.next()).value).toBe("host:1");
+  replace();
+  expect((await observer.next()).value).toBe("host:2");
+});

@@ -98,8 +98,10 @@ async function* followLeaders(
         if (first === undefined || one.createRevision < first.createRevision) first = one;
       }
       // In another cluster, the key of another leader may have the same revision.
-      const turn = first === undefined ? "" : `${first.lease}/${first.createRevision}`;
-      if (turn !== told) yield first === undefined ? undefined : textFrom(first.value);
+      // A leader that uses etcd's API changes its value by Proclaim.
+      const value = first === undefined ? undefined : textFrom(first.value);
+      const turn = first === undefined ? "" : `${first.lease}/${first.createRevision}/${value}`;
+      if (turn !== told) yield value;
       told = turn;
       await updated;
     }
