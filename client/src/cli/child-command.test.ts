@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
@@ -86,3 +86,35 @@ test.skipIf(announced(process.platform !== "linux" && "it needs Linux"))(
     expect(isRunning(job)).toBe(false);
   },
 );
+
+test.each([
+  ["DIR/crlf.sh", 127, "must not end with CRLF"],
+  ["DIR/plain.sh", 126, "not an executable file"],
+  ["DIR/missing.sh", 127, "no such file"],
+  ["DIR/plain.sh/below", 126, "plain.sh/below: "],
+  ["package.json", 127, "write ./package.json"],
+  ["cat -v file", 127, "use sh -c"],
+  ["", 127, "its name is empty"],
+])("the error for the command '%s' names the cause", async (program, exitCode, text) => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-child-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "crlf.sh"), "#!/bin/sh\r\n", { mode: 0o755 });
+  writeFileSync(join(folder, "plain.sh"), "#!/bin/sh\n");
+  const run = async () => new ChildCommand(io, [program.replace("DIR", folder)], { env: {} }).exitCode;
+  await expect(run()).rejects.toMatchObject({ exitCode, message: expect.stringContaining(text) });
+});
+
+test("Ctrl-Z suspends a command that has its own process group, until this process goes on", async () => {
+  terminal.isThere = false;
+  const child = new ChildCommand(io, ["sleep", "600"], { env: {} });
+  const kill = vi.spyOn(process, "kill").mockReturnValue(true);
+  process.emit("SIGTSTP");
+  const sent = kill.mock.calls.map(
+    ([pid, signal]) => `${signal} to ${pid < 0 ? "the group" : "this process"}`,
+  );
+  kill.mockRestore();
+  child.kill("SIGKILL");
+  await child.exitCode;
+  expect(sent).toEqual(["SIGSTOP to the group", "SIGTSTP to this process", "SIGCONT to the group"]);
+  expect(process.listenerCount("SIGTSTP")).toBe(0);
+});

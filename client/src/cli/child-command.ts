@@ -5,12 +5,9 @@ import { isatty } from "node:tty";
 import type { CliIo } from "./context.ts";
 import { clearProgressBar } from "./copy/progress-bar.ts";
 import { Descendants, runningInGroup } from "./descendants.ts";
-import { CliError } from "./exit-codes.ts";
 import { isUnderNohup } from "./nohup.ts";
+import { startFailure } from "./start-failure.ts";
 
-/** Exit codes as shells use them. */
-const notFoundCode = 127;
-const notExecutableCode = 126;
 const signalBaseCode = 128;
 
 const passed = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const;
@@ -40,13 +37,18 @@ export class ChildCommand {
 
   constructor(io: CliIo, [program = "", ...args]: readonly string[], { env, input }: ChildOptions) {
     const hasTerminal = [0, 1, 2].some((fd) => isatty(fd));
-    this.#child = spawn(program, args, {
-      env: { ...io.env, ...env },
-      stdio: [input === undefined ? "inherit" : "pipe", "inherit", "inherit"],
-      // In its own process group, a signal also reaches the processes that the command starts. But such a group can't
-      // read from the terminal.
-      detached: !hasTerminal,
-    });
+    try {
+      this.#child = spawn(program, args, {
+        env: { ...io.env, ...env },
+        stdio: [input === undefined ? "inherit" : "pipe", "inherit", "inherit"],
+        // In its own process group, a signal also reaches the processes that the command starts. But such a group can't
+        // read from the terminal.
+        detached: !hasTerminal,
+      });
+    } catch (error) {
+      // Node.js throws some failures, and reports the others as an event.
+      throw startFailure(program, error as NodeJS.ErrnoException);
+    }
     const { pid } = this.#child;
     if (hasTerminal && pid !== undefined) {
       const descendants = new Descendants(pid);
@@ -55,11 +57,10 @@ export class ChildCommand {
       const timer = setInterval(() => descendants.findRunning(), findDescendantsMs);
       this.#child.on("exit", () => clearInterval(timer));
     }
+    if (!hasTerminal && pid !== undefined) this.#child.on("exit", suspendTogether(pid));
     this.exitCode = new Promise((resolve, reject) => {
       this.#child.on("error", (error: NodeJS.ErrnoException) => {
-        if (this.#child.pid !== undefined) return;
-        const code = error.code === "ENOENT" ? notFoundCode : notExecutableCode;
-        reject(new CliError(code, `can't run ${program}: ${error.message}`, { cause: error }));
+        if (this.#child.pid === undefined) reject(startFailure(program, error));
       });
       this.#child.on("exit", (code, signal) => {
         resolve(code ?? codeOfSignal(signal!));
@@ -106,6 +107,24 @@ export class ChildCommand {
   get #hasExited(): boolean {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
+}
+
+/**
+ * Ctrl-Z does not reach another process group, which would go on while this process renews no lock. Suspends the group
+ * with this process, until the returned function is called.
+ */
+function suspendTogether(group: number): () => void {
+  const suspend = (): void => {
+    // A group in its own session ignores SIGTSTP.
+    send("SIGSTOP", [-group]);
+    // Without a listener, the signal suspends this process before the call returns.
+    process.off("SIGTSTP", suspend);
+    process.kill(process.pid, "SIGTSTP");
+    process.on("SIGTSTP", suspend);
+    send("SIGCONT", [-group]);
+  };
+  process.on("SIGTSTP", suspend);
+  return () => void process.off("SIGTSTP", suspend);
 }
 
 /** A negative id is that of a process group. */

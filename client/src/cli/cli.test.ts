@@ -26,6 +26,11 @@ function at(...argv: string[]): string[] {
   return ["--endpoints", fake.url, "--timeout", "20s", ...argv];
 }
 
+test("elect refuses a command that --observe would not run", async () => {
+  const result = await rstore(at("elect", "a", "--observe", "--", "./job.sh"));
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining('does not run "./job.sh"') });
+});
+
 describe("keys", () => {
   test("a value is stored and printed byte for byte: from an argument, from a pipe, and in other encodings", async () => {
     expect(await rstore(at("put", "a", "hello"))).toMatchObject({ code: 0, stdout: "OK, revision 2\n" });

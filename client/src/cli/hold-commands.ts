@@ -1,6 +1,7 @@
 import { type Command, Option } from "commander";
 import { durationMsFrom, example } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
+import { CliError, exitCodes } from "./exit-codes.ts";
 
 interface HoldFlags {
   readonly ttl: number;
@@ -42,6 +43,10 @@ export function addHoldCommands(program: Command, io: CliIo): void {
     .action(async (name: string, words: readonly string[], flags: HoldFlags, command: Command) => {
       const context = new CommandContext(io, command);
       if (flags.observe === true) {
+        if (words.length > 0) {
+          const message = `--observe only prints the leader, and does not run "${words[0]}": leave out one of them`;
+          throw new CliError(exitCodes.usage, message);
+        }
         const { observe } = await import("./hold/observe.ts");
         return observe(context, name);
       }
