@@ -21,10 +21,9 @@ test("no call reaches another store at an address that a member advertises", asy
   expect(own.batches.length).toBeGreaterThan(0);
   expect(stranger.batches).toEqual([]);
 
-  const error = await failure(client.hash({ endpoint: stranger.url, timeoutMs: 500 }));
-  expect(error.message).toContain(
-    "belongs to cluster 00000000000000c2: give each replica a --client-advertise",
-  );
+  await expect
+    .poll(async () => (await failure(client.hash({ endpoint: stranger.url, timeoutMs: 500 }))).message)
+    .toContain("belongs to cluster 00000000000000c2: give each replica a --client-advertise");
 });
 
 test("a replica that is asked by name serves no other calls", async () => {

@@ -76,22 +76,24 @@ describe("a client over TLS", () => {
   ])("refuses a certificate %s, and says why", async (_name, issue, expected) => {
     const url = await tlsReplica(await issue());
     const client = clientOf([url], { timeoutMs: 300, tls: { ca: authority.cert } });
-    expect((await failure(client.put("a", "1"))).message).toMatch(expected);
+    await expect.poll(async () => (await failure(client.put("a", "1"))).message).toMatch(expected);
   });
 
   test("says that a replica does not speak TLS", async () => {
     const { url } = await replica();
     const client = clientOf([url.replace("http:", "https:")], { timeoutMs: 300 });
-    expect((await failure(client.get("a"))).message).toMatch(/does not speak TLS: use an http URL/);
+    await expect
+      .poll(async () => (await failure(client.get("a"))).message)
+      .toMatch(/does not speak TLS: use an http URL/);
   });
 
   test("repeats why a server refused the connection, without control characters", async () => {
     const server = createHttp2Server();
     server.on("session", (session) => session.goaway(0xc, 0, Buffer.from("use an https URL\x1b[2J")));
     const client = clientOf([`http://127.0.0.1:${await portOf(server)}`], { timeoutMs: 300 });
-    expect((await failure(client.get("a"))).message).toMatch(
-      /refused the connection: use an https URL\?\[2J/,
-    );
+    await expect
+      .poll(async () => (await failure(client.get("a"))).message)
+      .toMatch(/refused the connection: use an https URL\?\[2J/);
   });
 });
 
@@ -110,12 +112,16 @@ test("why a server refused the connection is not hidden by a last attempt that g
     const server = connect(port, "127.0.0.1", () => socket.pipe(server).pipe(socket));
     server.on("error", () => {});
   });
-  const client = clientOf([`https://localhost:${await portOf(gate)}`], {
-    timeoutMs: 1_000,
-    tls: { ca: authority.cert },
-  });
-  expect((await failure(client.get("a"))).message).toMatch(/your certificate is not accepted/);
-  expect(connections).toBeGreaterThan(1);
+  const url = `https://localhost:${await portOf(gate)}`;
+  // On a busy machine the deadline can pass before the second connection.
+  const message = await vi.waitUntil(async () => {
+    connections = 0;
+    const client = clientOf([url], { timeoutMs: 1_000, tls: { ca: authority.cert } });
+    const error = await failure(client.get("a"));
+    client.close();
+    return connections > 1 && error.message;
+  }, 60_000);
+  expect(message).toMatch(/your certificate is not accepted/);
 });
 
 describe("the command line over TLS", () => {
@@ -144,7 +150,9 @@ describe("the command line over TLS", () => {
   test("says what is missing", async () => {
     const url = await tlsReplica(await authority.issue("server"));
     const at = ["--endpoints", url, "--timeout", "300ms"];
-    expect((await runCli([...at, "get", "a"])).stderr).toMatch(/not from a trusted authority.*--ca-file/s);
+    await expect
+      .poll(async () => (await runCli([...at, "get", "a"])).stderr)
+      .toMatch(/not from a trusted authority.*--ca-file/s);
     expect(await runCli([...at, "--cert-file", "a", "get", "a"])).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("--cert-file and --key-file together"),

@@ -22,16 +22,16 @@ it("10,000 idle connections, slow senders and bodies of 1 GB disturb no other ca
     return socket;
   };
   const writers = startWriters(cluster.client(), 3);
-  const senders = setInterval(() => {
-    for (const socket of slow) if (socket.writable) socket.write("x");
-  }, 100);
   onTestFinished(() => {
-    clearInterval(senders);
     for (const socket of sockets) socket.destroy();
   });
   const slow = await Promise.all(Array.from({ length: 50 }, open));
   for (const socket of slow)
     socket.write("PUT /key/slow HTTP/1.1\r\nhost: a\r\ncontent-length: 1000\r\n\r\n");
+  const senders = setInterval(() => {
+    for (const socket of slow) if (socket.writable) socket.write("x");
+  }, 100);
+  onTestFinished(() => clearInterval(senders));
   const large = await Promise.all(Array.from({ length: 5 }, open));
   const answers = large.map(async (socket) => {
     socket.write(`PUT /key/large HTTP/1.1\r\nhost: a\r\ncontent-length: ${gigabyte}\r\n\r\n`);

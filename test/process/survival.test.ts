@@ -61,6 +61,8 @@ describe("three replica processes", () => {
   });
 
   it("serve no writes and no linearizable reads without a majority, and continue when it is back", async () => {
+    await cluster().write("known", "to all");
+    await cluster().expectConverged();
     const [leader, follower, other] = [await cluster().leader(), ...cluster().replicas].filter(
       (replica, at, all) => all.indexOf(replica) === at,
     );
@@ -69,9 +71,9 @@ describe("three replica processes", () => {
     await expect(
       alone.put({ key: encode("lonely"), value: encode("1") }, { timeoutMs: 1_500 }),
     ).rejects.toThrow();
-    await expect(alone.get({ key: encode("after") }, { timeoutMs: 1_500 })).rejects.toThrow();
-    const stale = await alone.get({ key: encode("after"), consistency: Consistency.SERIALIZABLE });
-    expect(decode(stale.keyValue?.value)).toBe("the leader");
+    await expect(alone.get({ key: encode("known") }, { timeoutMs: 1_500 })).rejects.toThrow();
+    const stale = await alone.get({ key: encode("known"), consistency: Consistency.SERIALIZABLE });
+    expect(decode(stale.keyValue?.value)).toBe("to all");
     await Promise.all([follower!.start(), other!.start()]);
     await cluster().write("together", "again");
     await cluster().expectConverged();

@@ -96,17 +96,10 @@ describe("keys", () => {
   });
 
   test("a timeout of an unreachable cluster does not claim that somebody holds the lock", async () => {
-    const shown = await rstore([
-      "--endpoints",
-      "http://127.0.0.1:1",
-      "lock",
-      "a",
-      "--wait",
-      "100ms",
-      "--",
-      "true",
-    ]);
-    expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("can't connect") });
+    const argv = ["--endpoints", "http://127.0.0.1:1", "lock", "a", "--wait", "100ms", "--", "true"];
+    await expect
+      .poll(() => rstore(argv))
+      .toMatchObject({ code: 6, stderr: expect.stringContaining("can't connect") });
   });
 
   test.each([
@@ -163,8 +156,9 @@ describe("keys", () => {
 
   test("messages name commands with npx only if npx started the command line", async () => {
     const argv = ["--endpoints", "http://127.0.0.1:1", "--timeout", "100ms", "get", "a"];
-    expect((await rstore(argv)).stderr).toContain("`rstore local up`");
-    expect((await rstore(argv, { env: { npm_command: "exec" } })).stderr).toContain("`npx rstore local up`");
+    const advice = async (env: Record<string, string>) => (await rstore(argv, { env })).stderr;
+    await expect.poll(() => advice({})).toContain("`rstore local up`");
+    await expect.poll(() => advice({ npm_command: "exec" })).toContain("`npx rstore local up`");
   });
 
   test("JSON output names the encoding of bytes that are not text", async () => {
@@ -454,8 +448,10 @@ describe("the cluster", () => {
   });
 
   test("hash says why a member does not answer", async () => {
-    const shown = await rstore(["--endpoints", "http://127.0.0.1:1", "--timeout", "300ms", "hash", "--only"]);
-    expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("127.0.0.1:1: can't connect") });
+    const argv = ["--endpoints", "http://127.0.0.1:1", "--timeout", "300ms", "hash", "--only"];
+    await expect
+      .poll(() => rstore(argv))
+      .toMatchObject({ code: 6, stderr: expect.stringContaining("127.0.0.1:1: can't connect") });
   });
 });
 

@@ -1,5 +1,6 @@
+import dns from "node:dns";
 import { once } from "node:events";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, isIP } from "node:net";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { create } from "@bufbuild/protobuf";
@@ -28,6 +29,14 @@ let caughtUpAfterLists: number;
 let lagsForLists: number;
 
 beforeEach(async () => {
+  // Commands connect to the members "b" and "c", which the machine's resolver may know, or take seconds to deny.
+  const unknown = Object.assign(new Error("getaddrinfo ENOTFOUND"), { code: "ENOTFOUND" });
+  const { lookup } = dns;
+  const spy = vi
+    .spyOn(dns, "lookup")
+    .mockImplementation(((host: string, ...rest: [never, () => void]) =>
+      isIP(host) ? lookup(host, ...rest) : process.nextTick(rest.at(-1)!, unknown)) as never);
+  onTestFinished(() => spy.mockRestore());
   [leader, newcomer] = [await new FakeReplica().start(), await new FakeReplica().start()];
   leader.leaderClientUrl = leader.url;
   members = [voter(1n, "a", leader.url), voter(2n, "b", "http://b:1"), voter(3n, "c", "http://c:1")];

@@ -2,13 +2,14 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { create, toJson } from "@bufbuild/protobuf";
 import { KeyValueSchema } from "@rstore/proto/rstore/v1/kv";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { keyValueFrom } from "../operations.ts";
 import { plainGet } from "./plain-get.ts";
 
 const key = new TextEncoder().encode("a");
 const servers: Server[] = [];
 afterEach(() => {
+  vi.useRealTimers();
   for (const server of servers.splice(0)) {
     server.closeAllConnections();
     server.close();
@@ -22,10 +23,16 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+/** Keeps a busy machine from using up the short time for which `plainGet` waits. */
+function stopTimers(): void {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+}
+
 const header = { clusterId: "1" };
 const whole = JSON.stringify({ header });
 
 test("the request contains all read options, and fields missing in the JSON are zero", async () => {
+  stopTimers();
   let asked = "";
   const url = await serve((request, response) => {
     request.on("data", (chunk) => (asked += chunk));
@@ -46,6 +53,7 @@ test("the request contains all read options, and fields missing in the JSON are 
 });
 
 test("returns the same fields as the client library", async () => {
+  stopTimers();
   const [value, createRevision, modRevision, version] = [Buffer.from("v"), 2n, 5n, 3n];
   for (const lease of [0n, 0x4d2n]) {
     const wire = create(KeyValueSchema, { key, value, createRevision, modRevision, version, lease });

@@ -1,6 +1,6 @@
 import net from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
-import { connect, heartbeat, linked, TestNetwork, until } from "./transport-harness.ts";
+import { connect, heartbeat, linked, TestNetwork, testClock, until } from "./transport-harness.ts";
 
 const network = new TestNetwork();
 afterEach(() => network.close());
@@ -41,7 +41,7 @@ describe("a second process of a member is refused", () => {
     const { promise: isHeard, resolve: heard } = Promise.withResolvers<void>();
     const { hello } = copy.handler;
     copy.handler.hello = (to) => {
-      setTimeout(heard, 100);
+      testClock.after(100, heard);
       return hello.call(copy.handler, to);
     };
     const way = net.createServer(async (from) => {

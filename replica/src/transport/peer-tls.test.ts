@@ -1,3 +1,4 @@
+import dns from "node:dns";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import {
@@ -181,6 +182,10 @@ describe("members that require TLS", () => {
       await member(1n, { mode: "required" }),
       await member(2n, { mode: "required", issue: names }),
     ];
+    const unknown = Object.assign(new Error("getaddrinfo ENOTFOUND"), { code: "ENOTFOUND" });
+    const fail = (_host: string, _options: unknown, done: () => void) => process.nextTick(done, unknown);
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(fail as never);
+    onTestFinished(() => lookup.mockRestore());
     // The peer tells its name, and is dialled at the address that its hello came from.
     two.handler.peerUrl = `http://two.peers.example:${two.server.port}`;
     two.transport.setPeers([{ memberId: 1n, peerUrl: one.url }]);

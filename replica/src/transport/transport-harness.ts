@@ -24,10 +24,20 @@ import type {
 /** Members with real sockets on the loopback interface, for the tests of this folder. */
 export const TEST_CLUSTER = 0xc1n;
 
+const STEP_MS = 10;
+
+/**
+ * Waits in steps, so that a pause of this process counts as one step. Both ends of a connection run in this process, and
+ * a plain timer would fire after the pause before the other end could answer.
+ */
 export const testClock = {
   nowMs: () => performance.now(),
   after(delayMs: number, callback: () => void): () => void {
-    const timer = setTimeout(callback, delayMs);
+    let timer: NodeJS.Timeout;
+    const wait = (leftMs: number): void => {
+      timer = leftMs > STEP_MS ? setTimeout(wait, STEP_MS, leftMs - STEP_MS) : setTimeout(callback, leftMs);
+    };
+    wait(delayMs);
     return () => clearTimeout(timer);
   },
 };

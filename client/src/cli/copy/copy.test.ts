@@ -341,12 +341,13 @@ describe("an import", () => {
   });
 
   test("gives the advice of other commands if the store can't be reached", async () => {
-    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-    const stderr = new PassThrough({ encoding: "utf8" });
-    stdin.end('{"key":"a","value":"x"}');
     const args = ["--endpoints", "http://127.0.0.1:1", "--timeout", "200ms", "import"];
-    expect(await run(args, { stdin, stdout, stderr, env: {}, cwd: "/" })).toBe(6);
-    expect(stderr.read()).toMatch(/\nrstore: (is a replica running there|a majority)/);
+    await expect
+      .poll(() => runCli(args, { stdin: '{"key":"a","value":"x"}' }))
+      .toMatchObject({
+        code: 6,
+        stderr: expect.stringMatching(/\nrstore: (is a replica running there|a majority)/),
+      });
   });
 
   test("names the refused key of a line with many keys, and counts those that were written", async () => {

@@ -87,9 +87,9 @@ describe("the peer port", () => {
     slow.write("PRI * HT");
     const slower = net.connect(member.server.port, "127.0.0.1");
     slower.write("POST / HTTP/1.1\r\nhost: a\r\nx-slow");
-    await Promise.all(
-      [silent, slow, slower].map((socket) => once(socket.on("error", () => {}).resume(), "close")),
-    );
+    const sockets = [silent, slow, slower].map((socket) => socket.on("error", () => {}).resume());
+    // A connection ends with a reset if the server has not read its bytes yet.
+    await until("all are closed", () => sockets.every(({ closed }) => closed));
     const session = http2.connect(member.url);
     const headers = { ":method": "POST", ":path": "/rstore.peer.v1.PeerService/Stream" };
     const contentType = { "content-type": "application/connect+proto" };
