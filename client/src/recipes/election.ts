@@ -97,9 +97,8 @@ async function* followLeaders(
         if (!isOfLine(textFrom(one.key), one.lease)) continue;
         if (first === undefined || one.createRevision < first.createRevision) first = one;
       }
-      // In another cluster, the key of another leader may have the same revision.
-      // A leader that uses etcd's API changes its value by Proclaim.
       const value = first === undefined ? undefined : textFrom(first.value);
+      // In another cluster, the key of another leader may have the same revision. etcd's Proclaim changes only the value.
       const turn = first === undefined ? "" : `${first.lease}/${first.createRevision}/${value}`;
       if (turn !== told) yield value;
       told = turn;
