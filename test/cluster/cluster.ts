@@ -278,7 +278,6 @@ export class Cluster {
     return this.replicas.map((replica) => replica.logTail(lines)).join("\n");
   }
 
-  /** Kills all processes and deletes all files. */
   /** Ends everything. Rejects if a replica crashed at any time, also if the test started it again. */
   async dispose(): Promise<void> {
     const replicas = [...this.replicas, ...this.#forgotten];

@@ -23,8 +23,10 @@ describe("the id of a request", { timeout: 60_000 }, () => {
     const secret = "a-value-that-no-log-holds";
     await client.put("a-key-that-no-log-holds", secret, { requestId: "order-17" });
     client.close();
-    const called = linesOf(follower.log(), "order-17");
-    expect([...called.keys()]).toEqual(["request.received", "request.forwarded", "request.answered"]);
+    // The last line is logged after the response.
+    await expect
+      .poll(() => [...linesOf(follower.log(), "order-17").keys()])
+      .toEqual(["request.received", "request.forwarded", "request.answered"]);
     const led = linesOf(leader.log(), "order-17");
     expect([...led.keys()]).toEqual(["request.accepted", "request.proposed", "request.applied"]);
     expect(led.get("request.applied")!.index).toBe(led.get("request.proposed")!.index);
