@@ -2,9 +2,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { FatalError } from "../errors.ts";
-import type { Machine } from "./machine.types.ts";
 import type { RaftLog } from "./raft-log.ts";
-import { systemMachine } from "./system/system-machine.ts";
 import {
   appliedWrites,
   clusterId,
@@ -16,6 +14,7 @@ import {
   type TestOptions,
   temporaryFolder,
 } from "./testing/fixtures.ts";
+import { withFailingWrites } from "./testing/log-file-faults.ts";
 import { runChild } from "./testing/run-child.ts";
 import type { DataDirectory } from "./types.ts";
 
@@ -200,7 +199,7 @@ describe("a disk without room for both logs", () => {
   it("keeps the log in use when it fills up during the copy (B11)", async () => {
     const fatal: FatalError[] = [];
     let writes = 0;
-    await open({ fatal, machine: withFailingLog("ENOSPC", () => ++writes === 3) });
+    await open({ fatal, machine: withFailingWrites("ENOSPC", () => ++writes === 3) });
     await seed(directory!, 900, 400);
     await directory!.log.append({ hardState: undefined, entries: entriesOf(901, 1500, 2, 2000) });
     await expect(directory!.moveLog()).rejects.toMatchObject({ code: "noSpace" });
@@ -215,7 +214,7 @@ describe("a disk without room for both logs", () => {
 it("ends the process, and names the cause, if the disk refuses a write of the copy (B5)", async () => {
   const fatal: FatalError[] = [];
   let writes = 0;
-  await open({ fatal, machine: withFailingLog("EIO", () => ++writes === 3) });
+  await open({ fatal, machine: withFailingWrites("EIO", () => ++writes === 3) });
   await seed(directory!, 900, 400);
   await directory!.log.append({ hardState: undefined, entries: entriesOf(901, 1500, 2, 2000) });
   await expect(directory!.moveLog()).rejects.toMatchObject({ reason: "diskFailed" });
@@ -223,22 +222,3 @@ it("ends the process, and names the cause, if the disk refuses a write of the co
     "the log could not be moved: a write to log/ failed: EIO",
   ]);
 });
-
-function withFailingLog(code: string, fails: () => boolean): Machine {
-  const { files } = systemMachine;
-  return {
-    ...systemMachine,
-    files: {
-      ...files,
-      async openLogFile(path) {
-        const file = await files.openLogFile(path);
-        const { write } = file;
-        file.write = (data, position) => {
-          if (fails()) return Promise.reject(Object.assign(new Error(code), { code }));
-          return write.call(file, data, position);
-        };
-        return file;
-      },
-    },
-  };
-}

@@ -3,8 +3,6 @@ import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { FatalError } from "../../errors.ts";
-import type { Machine } from "../machine.types.ts";
-import { systemMachine } from "../system/system-machine.ts";
 import {
   appliedWrites,
   clusterId,
@@ -16,6 +14,7 @@ import {
   type TestOptions,
   temporaryFolder,
 } from "../testing/fixtures.ts";
+import { withFailingWrites, withLogFiles } from "../testing/log-file-faults.ts";
 import { overwrite } from "../testing/overwrite.ts";
 import { type LogWrite, recordingMachine } from "../testing/record-log-writes.ts";
 import type { DataDirectory } from "../types.ts";
@@ -125,17 +124,14 @@ describe("log/", () => {
 
   it("is not taken for damaged when a read fails, and opens again when the disk is back", async () => {
     let failing = false;
-    const openLogFile: Machine["files"]["openLogFile"] = async (path) => {
-      const file = await systemMachine.files.openLogFile(path);
+    const machine = withLogFiles((file) => {
       const { readNow } = file;
       file.readNow = (into, position) => {
         if (failing) throw Object.assign(new Error("EIO"), { code: "EIO" });
         return readNow.call(file, into, position);
       };
-      return file;
-    };
+    });
     const fatal: FatalError[] = [];
-    const machine = { ...systemMachine, files: { ...systemMachine.files, openLogFile } };
     const { log } = await open({ fatal, machine, logCacheMaxBytes: 1 });
     failing = true;
     expect(() => log.entries(70n, 71n, 1)).toThrow("of log/ cannot be read (EIO): look at the disk");
@@ -212,29 +208,6 @@ describe("log/", () => {
   });
 });
 
-/** Writes to segments fail when `code` returns an error code. */
-function refusing(code: () => string | undefined): Machine {
-  const { files } = systemMachine;
-  const refuse = (): Promise<never> | undefined => {
-    const refused = code();
-    return refused === undefined
-      ? undefined
-      : Promise.reject(Object.assign(new Error(`refused with ${refused}`), { code: refused }));
-  };
-  return {
-    ...systemMachine,
-    files: {
-      ...files,
-      async openLogFile(path) {
-        const file = await files.openLogFile(path);
-        const { write } = file;
-        file.write = (data, position) => refuse() ?? write.call(file, data, position);
-        return file;
-      },
-    },
-  };
-}
-
 describe("a write to the log that fails", () => {
   it("is repeated at the next start, because the kernel may count it as written (B5)", async () => {
     const writes: LogWrite[] = [];
@@ -253,7 +226,7 @@ describe("a write to the log that fails", () => {
   ] as const)("with %s ends the process as %s, and nothing more is written (B5)", async (code, reason) => {
     let failing = false;
     const fatal: FatalError[] = [];
-    const { log } = await open({ fatal, machine: refusing(() => (failing ? code : undefined)) });
+    const { log } = await open({ fatal, machine: withFailingWrites(code, () => failing) });
     failing = true;
     const append = () => log.append({ hardState: undefined, entries: entriesOf(121, 121) });
     await expect(append()).rejects.toMatchObject({ reason });

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { LogFile, Machine } from "../machine.types.ts";
-import { systemMachine } from "../system/system-machine.ts";
+import { withLogFiles } from "./log-file-faults.ts";
 
 export type LogFiles = ReadonlyMap<string, Buffer>;
 
@@ -26,29 +26,21 @@ export function readLogFiles(folder: string): LogFiles {
 
 /** The real system, which also records every write to a log segment. */
 export function recordingMachine(writes: LogWrite[]): Machine {
-  const { files } = systemMachine;
   /** A file may be renamed while it is open. */
   const paths = new Map<LogFile, string>();
-  return {
-    ...systemMachine,
-    files: {
-      ...files,
-      async openLogFile(path) {
-        const file = await files.openLogFile(path);
-        paths.set(file, path);
-        const { write } = file;
-        file.write = (data, position) => {
-          const now = paths.get(file)!;
-          const before = readLogFiles(dirname(now));
-          writes.push({ before, name: basename(now), position, data: Buffer.from(data) });
-          return write.call(file, data, position);
-        };
-        return file;
-      },
-      async rename(from, to) {
-        await files.rename(from, to);
-        for (const [file, path] of paths) if (path === from) paths.set(file, to);
-      },
-    },
+  const machine = withLogFiles((file, path) => {
+    paths.set(file, path);
+    const { write } = file;
+    file.write = (data, position) => {
+      const now = paths.get(file)!;
+      const before = readLogFiles(dirname(now));
+      writes.push({ before, name: basename(now), position, data: Buffer.from(data) });
+      return write.call(file, data, position);
+    };
+  });
+  const rename = async (from: string, to: string): Promise<void> => {
+    await machine.files.rename(from, to);
+    for (const [file, path] of paths) if (path === from) paths.set(file, to);
   };
+  return { ...machine, files: { ...machine.files, rename } };
 }
