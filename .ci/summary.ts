@@ -68,14 +68,7 @@ function readResults(file: string): Results | undefined {
   }
 }
 
-/** Repeats each failure for the end of the log, because a CI service may show only the last lines. */
-function describeFailures(file: string, results: Results): string[] {
-  return results.failures.map(
-    ({ where, text }) => `failed in ${file}: ${where}\n${text.replace(/^(?=.)/gm, "    ")}`,
-  );
-}
-
-const failedPlaces: string[] = [];
+const failedTests: Failure[] = [];
 const totals = { passed: 0, failed: 0, skipped: values.skipped.length };
 const durations: FileDuration[] = [];
 for (const file of globSync("*/test-results*.json")) {
@@ -84,8 +77,7 @@ for (const file of globSync("*/test-results*.json")) {
     failures.push(`incomplete: ${file}`);
     continue;
   }
-  failures.push(...describeFailures(file, results));
-  failedPlaces.push(...results.failures.map(({ where }) => `${dirname(file)}/${where}`));
+  failedTests.push(...results.failures.map((one) => ({ ...one, where: `${dirname(file)}/${one.where}` })));
   durations.push(...results.durations.map((one) => ({ ...one, file: join(dirname(file), one.file) })));
   totals.passed += results.numPassedTests;
   totals.failed += results.numFailedTests;
@@ -100,8 +92,9 @@ for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).
 console.log();
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 for (const failure of failures) console.log(failure);
-// The text of one failure can fill all the lines that a CI service shows.
-for (const place of failedPlaces) console.log(`FAILED: ${place}`);
-if (totals.failed === 0) totals.failed = failures.length;
+// A CI service may show only the last lines, so each failure is repeated here. The text of one can fill those lines.
+for (const { where, text } of failedTests) console.log(`${where}\n${text.replace(/^(?=.)/gm, "    ")}`);
+for (const { where } of failedTests) console.log(`FAILED: ${where}`);
+if (totals.failed === 0) totals.failed = failures.length + failedTests.length;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed > 0 ? 1 : 0;
