@@ -262,6 +262,16 @@ describe("keys", () => {
     expect(result).toMatchObject({ code: 5, stderr: expect.stringContaining(advice) });
   });
 
+  test("health --write with an unknown outcome does not advise to read a key", async () => {
+    const replica = new FakeReplica();
+    const lose = () => Promise.reject(new ConnectError("lost", Code.Unknown));
+    replica.hooks = { maintenance: { status: () => ({}) }, kv: { delete: lose } };
+    await replica.start();
+    onTestFinished(() => replica.stop());
+    const result = await rstore(["--endpoints", replica.url, "health", "--write"]);
+    expect(result.stdout).toContain("the write of this check changes nothing");
+  });
+
   test("invalid usage is code 2, and nothing is sent", async () => {
     const before = fake.batches.length;
     for (const argv of [
