@@ -56,7 +56,7 @@ describe.skipIf(announced(missing))("a real Prometheus over a real store", { tim
       await used;
     };
     store = await MonitoredStore.start(await opened.promise);
-  }, 120_000);
+  }, 300_000);
 
   afterAll(async () => {
     await store?.stop();

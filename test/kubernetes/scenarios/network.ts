@@ -1,3 +1,4 @@
+import { setTimeout as timer } from "node:timers/promises";
 import { expect } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
 import { clusterAt } from "../../cluster/services.ts";
@@ -64,6 +65,23 @@ class ClaimGuard {
   }
 }
 
+/** Creates a store, and changes it so that claims are deleted and created all the time. */
+async function churnClaims(site: Site): Promise<void> {
+  const storage = { size: "1Gi", storageClassName: "standard", whenScaled: "Delete" } as const;
+  await site.apply({ replicas: 3, storage });
+  await site.settled(3);
+  await site.write("a");
+  for (const replicas of [4, 3, 5, 3]) {
+    await site.scale(replicas);
+    await site.settled(replicas);
+    await site.write(`at-${replicas}`);
+  }
+  await loseVolume(site, 0);
+}
+
+const laggingMs = 2500;
+const writesOfAnOperator = 20;
+
 /** Operators are killed, read an old state when they start, and get late watches (E1, E2). */
 export function seesThePast(world: World): Promise<void> {
   return Site.use(world, "past", {}, async (site) => {
@@ -89,26 +107,19 @@ export function seesThePast(world: World): Promise<void> {
         way.audit.interference = interference;
         const operator = await site.runOperator(way);
         past.lagMs = round === 0 ? 0 : lagsMs[round % lagsMs.length]!;
-        await new Promise((resolve) => setTimeout(resolve, 2500));
+        await timer(laggingMs);
         past.lagMs = 0;
-        await new Promise((resolve) => setTimeout(resolve, 3500));
+        // A fixed lifetime would leave the operators of a busy machine no time to work.
+        const hasWorked = () => isOver || way.audit.writes.length >= writesOfAnOperator;
+        await eventually("the operator to work", hasWorked, { timeoutMs: settleMs, intervalMs: 100 });
         if (isOver) return;
         await operator.cut();
       }
     })();
-    // Claims are deleted and created all the time.
-    const storage = { size: "1Gi", storageClassName: "standard", whenScaled: "Delete" } as const;
-    await site.apply({ replicas: 3, storage });
-    await site.settled(3);
-    await site.write("a");
-    for (const replicas of [4, 3, 5, 3]) {
-      await site.scale(replicas);
-      await site.settled(replicas);
-      await site.write(`at-${replicas}`);
-    }
-    await loseVolume(site, 0);
-    isOver = true;
-    await restarts;
+    const changes = churnClaims(site).finally(() => {
+      isOver = true;
+    });
+    await Promise.all([restarts, changes]);
     await site.expectWhole(3);
     expect(guard.violations).toEqual([]);
   });

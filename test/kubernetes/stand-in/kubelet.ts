@@ -1,6 +1,5 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import type { V1Node, V1Pod } from "@rstore/operator/internal/kube/objects";
 import type { AdminApi } from "../admin-api.ts";
 import { backupsIn } from "./command-line.ts";
@@ -9,7 +8,6 @@ import { ReplicaPod } from "./replica-pod.ts";
 import { writeSecrets } from "./secret-volumes.ts";
 import { ignoreOutdated } from "./stateful-sets.ts";
 
-const hook = fileURLToPath(new URL("./pod-names.ts", import.meta.url));
 const graceMs = 5000;
 
 /** Runs the pods of all nodes as processes on this machine, each with its own address. */
@@ -92,7 +90,7 @@ export class Kubelet {
       ip: this.#address(),
       dataFolder: join(this.#folder, "volumes", volume),
       program: this.#program,
-      nodeFlags: ["--import", hook],
+      cacheFolder: join(this.#folder, "compiled"),
       logFile: join(this.#folder, `${namespace}-${name}.log`),
       names: this.#namesFile,
       backups: backupsIn(this.#folder),

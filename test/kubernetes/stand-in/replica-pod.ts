@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { get } from "node:http";
 import { get as getSecurely } from "node:https";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { V1Pod } from "@rstore/operator/internal/kube/objects";
 import { runCommandLine, spawnLogged } from "./command-line.ts";
 
@@ -13,8 +14,8 @@ export interface ReplicaPodOptions {
   readonly dataFolder: string;
   /** The replica as one JavaScript file. */
   readonly program: string;
-  /** Flags of Node that load the resolver of pod names. */
-  readonly nodeFlags: readonly string[];
+  /** Keeps V8's compiled code, for faster starts. */
+  readonly cacheFolder: string;
   /** File with the names and addresses of pods. */
   readonly names: string;
   /** Replaces the volume with backups. */
@@ -24,8 +25,11 @@ export interface ReplicaPodOptions {
   readonly secrets: ReadonlyMap<string, string>;
 }
 
+const hook = fileURLToPath(new URL("./pod-names.ts", import.meta.url));
 const restartMinMs = 300;
 const restartMaxMs = 5000;
+/** A ready pod is probed at the shortest period that Kubernetes allows, and other pods in each round. */
+const probePeriodMs = 1000;
 
 /** A pod's container: a real replica that is restarted when it ends, like by a kubelet. */
 export class ReplicaPod {
@@ -40,6 +44,7 @@ export class ReplicaPod {
   #said = "";
   /** The ports are open. */
   #started = false;
+  #readyUntilMs = 0;
   #startAtMs = 0;
   #ending = false;
 
@@ -70,6 +75,7 @@ export class ReplicaPod {
         return;
       }
       this.#started = false;
+      this.#readyUntilMs = 0;
       this.#exitCode = code ?? (signal === null ? 0 : 137);
       this.#startAtMs = performance.now() + Math.min(restartMaxMs, restartMinMs * 2 ** this.#restarts);
       this.#restarts += 1;
@@ -87,16 +93,16 @@ export class ReplicaPod {
   }
 
   #spawnReplica(): ChildProcess {
-    const { program, nodeFlags, logFile } = this.#options;
-    const env = { UV_THREADPOOL_SIZE: "8", ...this.#environment() };
-    return spawnLogged([process.execPath, ...nodeFlags, program], { env, logFile });
+    const { program, cacheFolder, logFile } = this.#options;
+    const env = { UV_THREADPOOL_SIZE: "8", NODE_COMPILE_CACHE: cacheFolder, ...this.#environment() };
+    return spawnLogged([process.execPath, "--import", hook, program], { env, logFile });
   }
 
   /** Status and conditions of the container, as a kubelet writes them. */
   async status(): Promise<object> {
     const isRunning = this.#child !== undefined;
     this.#started ||= isRunning && (await this.#answers("/livez"));
-    const ready = this.#started && (await this.#answers("/readyz"));
+    const ready = this.#started && (await this.#isReady());
     const exitCode = this.#exitCode ?? 0;
     const terminated = this.#isInitialized ? { exitCode } : { exitCode, message: this.#said };
     const state = isRunning ? { running: {} } : { waiting: { reason: "CrashLoopBackOff" } };
@@ -137,6 +143,13 @@ export class ReplicaPod {
     this.#ending = true;
     this.#child?.kill(signal);
     return this.#child === undefined;
+  }
+
+  async #isReady(): Promise<boolean> {
+    const nowMs = performance.now();
+    if (nowMs >= this.#readyUntilMs && (await this.#answers("/readyz")))
+      this.#readyUntilMs = nowMs + probePeriodMs;
+    return nowMs < this.#readyUntilMs;
   }
 
   #answers(path: string): Promise<boolean> {

@@ -11,6 +11,8 @@ import { keepStatefulSets } from "./stateful-sets.ts";
 import { growVolumes, localClass, releaseVolumes, schedulePods, topologyLabel } from "./volumes.ts";
 
 const roundMs = 150;
+/** A search for garbage reads more objects than all the rest of a round. */
+const garbageEveryRounds = 6;
 
 /**
  * Replaces the parts of Kubernetes that an API server alone lacks: controllers of StatefulSets, claims, budgets and
@@ -81,9 +83,10 @@ export class StandIn {
   }
 
   async #keep(): Promise<void> {
-    while (!this.#stopped) {
+    for (let round = 0; !this.#stopped; round += 1) {
       try {
         await this.#round();
+        if (round % garbageEveryRounds === 0) await collectGarbage(this.#api);
         this.#failure = undefined;
       } catch (error) {
         // The server may answer 429 when it has just begun to serve a resource.
@@ -101,7 +104,6 @@ export class StandIn {
     await this.#kubelet.keep(objects);
     for (const volume of await releaseVolumes(this.#api, objects)) this.#kubelet.deleteVolume(volume);
     await keepBudgets(this.#api, objects);
-    await collectGarbage(this.#api);
     await emptyNamespaces(this.#api);
   }
 }
