@@ -23,7 +23,6 @@ const roundMs = 100;
 const namespace = "shop";
 const store = "demo";
 const slots = [0, 1, 2];
-const hook = new URL("./pod-names.ts", import.meta.url).href;
 /** 127.x.y: other runs on this machine use other networks. */
 const network = `127.${192 + Math.floor(Math.random() * 60)}.${Math.floor(Math.random() * 256)}`;
 
@@ -276,7 +275,7 @@ export class Imitation {
       ip: `${network}.${this.#started}`,
       dataFolder: join(this.folder, `volume-${slot}`),
       program: this.#program,
-      nodeFlags: ["--import", hook],
+      cacheFolder: join(this.folder, "compiled"),
       names: this.names,
       logFile: join(this.folder, `${store}-${slot}.log`),
       backups: backupsIn(this.folder),
