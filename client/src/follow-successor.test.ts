@@ -43,6 +43,8 @@ async function cutOffLeader(successor: "itself" | "the other") {
         write: true,
         timeoutMs: 600_000,
         pick: () => endpoints.at(proxy.url),
+        // The other member would take the first write if it connected faster.
+        only: true,
         header: ({ header }) => header,
       },
     );
