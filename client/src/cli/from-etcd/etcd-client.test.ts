@@ -106,6 +106,22 @@ test("an endpoint whose certificate is refused is skipped, and is an error if no
   await expect(readerOf(`${refused},${refused}`, options)()).rejects.toThrow("is for other hosts");
 });
 
+test.each([
+  ["has no TLS", "does not speak TLS"],
+  ["refuses the client", "--etcd-cert"],
+])("an endpoint that %s is skipped, and is an error if no other answers", async (fault, advice) => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const { cert, key } = await authority.issue("etcd");
+  const plain = createTcpServer((socket) => socket.write("HTTP/1.1 400 Bad Request\r\n\r\n"));
+  const strict = { cert, key, maxVersion: "TLSv1.2", requestCert: true, rejectUnauthorized: true } as const;
+  const failing = await (fault === "has no TLS" ? listen(plain, "https") : new Member().start(strict));
+  const working = await new Member().start({ cert, key });
+  const options = { cacert: authority.caFile };
+  await expect(readerOf(`${failing},${working}`, options)()).resolves.toBeDefined();
+  await expect(readerOf(`${failing},${failing}`, options)()).rejects.toThrow(advice);
+});
+
 test("a watch leaves a member that fails reads, because such a member may send no changes", async () => {
   const stalled = new Member();
   const client = clientOf([await stalled.start(), await new Member().start()].join());

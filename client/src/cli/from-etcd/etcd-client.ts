@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Auth, KV, Lease, Watch, type WatchRequestSchema, type WatchResponse } from "@rstore/proto/etcd/rpc";
-import { connectionFailure, connectionFault } from "../../connection-failure.ts";
+import { connectionFailure } from "../../connection-failure.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";
@@ -159,8 +159,8 @@ export class EtcdClient {
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
       throw new AnswerTooLargeError(rawMessage);
-    // A refused certificate is no reason to wait, but an endpoint that was not tried yet may have a valid one.
-    const isSkipped = hasUntried && connectionFault(thrown) !== undefined;
+    // A failed handshake is no reason to wait, but an endpoint that was not tried yet may work. Answers have no cause.
+    const isSkipped = hasUntried && thrown.cause instanceof Error;
     if (!isSkipped && !this.#needsLogin(thrown) && !this.#isPassing(thrown))
       throw this.#refused(failed, thrown);
     if (!hasUntried && performance.now() + retryMs > endMs) throw this.#refused(failed, thrown);
