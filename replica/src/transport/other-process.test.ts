@@ -1,6 +1,17 @@
 import net from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
-import { connect, heartbeat, linked, TestNetwork, testClock, until } from "./transport-harness.ts";
+import { peerLimits } from "./limits.ts";
+import { refuseSecondProcess } from "./other-process.ts";
+import {
+  connect,
+  heartbeat,
+  linked,
+  RecordingHandler,
+  TestNetwork,
+  testClock,
+  until,
+} from "./transport-harness.ts";
 
 const network = new TestNetwork();
 afterEach(() => network.close());
@@ -69,6 +80,29 @@ describe("a second process of a member is refused", () => {
     await until("refusals", () => copy.handler.refusals.length >= 2);
     const { refusal } = copy.handler.refusals[0]!;
     expect(refusal).toMatchObject({ message: expect.stringContaining(original.url) });
+  });
+
+  test("if this member is paused while the answer of the first one is under way", async () => {
+    const timers: (() => void)[] = [];
+    const after = (_: number, callback: () => void) => {
+      timers.push(callback);
+      return () => {};
+    };
+    const pong = Promise.withResolvers<boolean>();
+    const first = { process: { incarnation: 4n, startedMs: 1n }, peerUrl: "", ping: () => pong.promise };
+    const links = {
+      firstDial: () => undefined,
+      otherProcesses: () => [first],
+      noteRefused: () => {},
+      refusedAtMs: () => undefined,
+    };
+    const parts = { links, clock: { after, nowMs: () => 0 }, limits: peerLimits() };
+    const refusal = refuseSecondProcess(parts as never, new RecordingHandler(1n).hello(2n));
+    // After a pause, Node.js runs the timers before it reads the sockets.
+    for (const callback of timers.splice(0)) callback();
+    await setImmediate();
+    pong.resolve(true);
+    await expect(refusal).resolves.toMatchObject({ reason: "already-running" });
   });
 
   test("that was refused before, while the first one is paused", async () => {

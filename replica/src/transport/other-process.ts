@@ -3,6 +3,9 @@ import type { InboundParts } from "./inbound-stream.ts";
 import type { ProcessLink } from "./peer-links.ts";
 import type { PeerHello, PeerRefusal } from "./types.ts";
 
+/** A pause of this process ends only one step of the wait. One timer would fire before an arrived answer is read. */
+const WAIT_STEPS = 4;
+
 /**
  * Refuses a process if another one of the same member is connected and answers a ping: one of the two runs on a copy of
  * the other's data directory. A restarted member is not delayed by its former half-open connection, which does not
@@ -16,7 +19,10 @@ export async function refuseSecondProcess(
   const waitMs = Math.min(limits.deadPeerMs, limits.helloTimeoutMs / 2);
   let cancel = () => {};
   const silence = new Promise<undefined>((resolve) => {
-    cancel = clock.after(waitMs, () => resolve(undefined));
+    const wait = (steps: number): void => {
+      cancel = clock.after(waitMs / WAIT_STEPS, () => (steps > 1 ? wait(steps - 1) : resolve(undefined)));
+    };
+    wait(WAIT_STEPS);
   });
   // Wait for the first attempt at the configured address, because a process there takes precedence, also if this member
   // has just started.
