@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { encodeMemberRecords } from "../apply/member-records.ts";
 import { EMPTY_CONFIGURATION } from "../raft/confchange/configuration.ts";
 import type { IndexedConfiguration, MemberId } from "../raft/types.ts";
+import type { PeerAddress } from "../transport/types.ts";
 import { limits } from "./limits.ts";
 import { PeerDirectory } from "./peer-directory.ts";
 import { PeerVersions } from "./peer-versions.ts";
@@ -33,6 +34,23 @@ test("streams to a replica that lacks the new cluster version are closed, and it
   versions.judge(3n, { clusterVersionSupported: 2, clusterVersionMax: 0 }, 1);
   directory.follow(configurationAt(2n, 2), 0);
   expect(connected).toEqual([[2n, 3n], [3n], [2n, 3n]]);
+});
+
+test("a member that has left is dialled for a while, and is marked as removed", () => {
+  let dialled: readonly PeerAddress[] = [];
+  const setPeers = (peers: readonly PeerAddress[]): void => {
+    dialled = peers;
+  };
+  const directory = new PeerDirectory(1n, setPeers, limits);
+  const { configuration } = configurationAt(2n, 1);
+  const withoutThird = { index: 2n, configuration: { ...configuration, voters: [1n, 2n] } };
+  directory.follow(withoutThird, 0);
+  expect(dialled).toMatchObject([
+    { memberId: 2n, isRemoved: false },
+    { memberId: 3n, isRemoved: true },
+  ]);
+  directory.follow(withoutThird, limits.leaverMaxMs);
+  expect(dialled).toMatchObject([{ memberId: 2n }]);
 });
 
 test("a replica ends if it does not support the cluster version", () => {

@@ -18,6 +18,7 @@ export class PeerDirectory {
   readonly #versions: Pick<PeerVersions, "below" | "unknown"> | undefined;
   #index: bigint | undefined;
   #records: readonly MemberRecord[] = [];
+  #leavers: readonly MemberId[] = [];
   #leaversUntilMs: number | undefined;
   /** Callers that are in no known configuration. A joining member must be able to answer them. */
   readonly #callers = new Map<MemberId, string>();
@@ -78,13 +79,12 @@ export class PeerDirectory {
       this.#index = index;
       this.#records = decodeMemberRecords(configuration.context);
       const staying = membersOf(configuration);
-      const leavers = this.#records.some((record) => !staying.includes(record.id));
-      this.#leaversUntilMs = leavers ? nowMs + this.#limits.leaverMaxMs : undefined;
+      this.#leavers = this.#records.map(({ id }) => id).filter((id) => !staying.includes(id));
+      this.#leaversUntilMs = this.#leavers.length > 0 ? nowMs + this.#limits.leaverMaxMs : undefined;
       this.#reconnectOlder(configuration);
       this.#connect();
     } else if (this.#leaversUntilMs !== undefined && nowMs >= this.#leaversUntilMs) {
-      const staying = membersOf(configuration);
-      this.#records = this.#records.filter((record) => staying.includes(record.id));
+      this.#records = this.#records.filter(({ id }) => !this.#leavers.includes(id));
       this.#leaversUntilMs = undefined;
       this.#connect();
     }
@@ -96,6 +96,9 @@ export class PeerDirectory {
     const urls = new Map(this.#callers);
     for (const { id, peerUrl } of this.#records) if (id !== this.#self) urls.set(id, peerUrl);
     for (const id of without) urls.delete(id);
-    this.#setPeers([...urls].map(([memberId, peerUrl]) => ({ memberId, peerUrl })));
+    const isRemoved = (id: MemberId): boolean => this.#leavers.includes(id);
+    this.#setPeers(
+      [...urls].map(([memberId, peerUrl]) => ({ memberId, peerUrl, isRemoved: isRemoved(memberId) })),
+    );
   }
 }

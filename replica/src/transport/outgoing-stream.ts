@@ -45,6 +45,8 @@ export interface OutgoingStreamOptions {
   readonly ended: (wasOpen: boolean) => void;
   /** Whether forwarded calls on the same connection wait for their responses. */
   readonly hasCalls: () => boolean;
+  /** Whether many failed attempts in a row are worth a warning. */
+  readonly warnsOfOutage: () => boolean;
 }
 
 /** A response on a stream is never larger. */
@@ -314,9 +316,9 @@ export class OutgoingStream {
 
   /** Warns once for each outage. A refusal has a warning of its own. */
   #countFailure({ token, address }: Attempt, { refusal, message }: PeerError): void {
-    const { peer, kind } = this.#options;
+    const { peer, warnsOfOutage } = this.#options;
     this.#failures = token === undefined && refusal === undefined ? this.#failures + 1 : 0;
-    if (this.#failures !== FAILURES_UNTIL_WARNING || kind !== "control") return;
+    if (this.#failures !== FAILURES_UNTIL_WARNING || !warnsOfOutage()) return;
     this.#parts.log?.record("peer.unreachable", { peer: formatId(peer), address, reason: message });
   }
 

@@ -22,6 +22,8 @@ import {
  * to probing.
  */
 export class PeerConnection {
+  /** See {@link PeerAddress}. */
+  isRemoved: boolean;
   readonly #parts: OutgoingParts;
   readonly #address: PeerAddress;
   readonly #dialled: () => void;
@@ -34,6 +36,7 @@ export class PeerConnection {
     const peer = address.memberId;
     this.#parts = parts;
     this.#address = address;
+    this.isRemoved = address.isRemoved ?? false;
     const addresses = new DialAddresses(address.peerUrl, () => links.heardAt(peer));
     const dialled = links.dials(peer, address.peerUrl);
     this.#dialled = dialled;
@@ -45,6 +48,7 @@ export class PeerConnection {
       opened: () => {},
       ended: () => {},
       hasCalls: () => this.#forwards > 0,
+      warnsOfOutage: () => false,
     });
     this.#control = new OutgoingStream(parts, {
       peer,
@@ -63,6 +67,7 @@ export class PeerConnection {
         this.#bulk.stop();
       },
       hasCalls: () => false,
+      warnsOfOutage: () => !this.isRemoved,
     });
     this.#control.dial();
   }

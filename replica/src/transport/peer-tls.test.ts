@@ -176,6 +176,17 @@ describe("members that require TLS", () => {
     ]);
   });
 
+  test("don't warn about a removed member that they can't reach", async () => {
+    const one = await member(1n, { mode: "required" });
+    // Not member 2: the shared log would drop a second warning about it.
+    const peer = { memberId: 3n, peerUrl: "http://127.0.0.1:1" };
+    one.transport.setPeers([peer]);
+    one.transport.setPeers([{ ...peer, isRemoved: true }]);
+    const count = (id: string) => lines.filter(({ msgId }) => msgId === id).length;
+    await until("more failures than a warning needs", () => count("peer.disconnected") > 25);
+    expect(count("peer.unreachable")).toBe(0);
+  });
+
   test("accept the name of a peer when they dial its address", async () => {
     const names = { hosts: ["two.peers.example"] };
     const [one, two] = [

@@ -86,7 +86,11 @@ class Transport implements LinkedPeerTransport {
       this.#connections.delete(memberId);
       if (peerUrl === undefined) this.links.forget(memberId);
     }
-    for (const peer of wanted.values()) if (!this.#connections.has(peer.memberId)) this.#connect(peer);
+    for (const peer of wanted.values()) {
+      const connection = this.#connections.get(peer.memberId);
+      if (connection === undefined) this.#connect(peer);
+      else connection.isRemoved = peer.isRemoved ?? false;
+    }
   }
 
   /** An invalid address is in the log forever. It must not end the process, so the peer is only unreachable. */

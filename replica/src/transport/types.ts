@@ -4,6 +4,8 @@ import type { MemberId, Message, SnapshotMetadata } from "../raft/types.ts";
 export interface PeerAddress {
   readonly memberId: MemberId;
   readonly peerUrl: string;
+  /** The member is dialled only so that it learns of its removal. It may have stopped for good. */
+  readonly isRemoved?: boolean;
 }
 
 /** The cluster versions that a member's process supports. */
