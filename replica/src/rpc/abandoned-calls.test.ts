@@ -1,8 +1,8 @@
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Harness, startHarness, until } from "./rpc-harness.ts";
+import { afterEach, beforeEach, describe, it, vi } from "vitest";
+import { failureOf, type Harness, startHarness, until } from "./rpc-harness.ts";
 
 let harness: Harness;
 let release: () => void;
@@ -13,7 +13,10 @@ beforeEach(async () => {
   });
   harness.api.before = () => held;
 });
-afterEach(() => harness.close());
+afterEach(() => {
+  vi.restoreAllMocks();
+  return harness.close();
+});
 
 const call = { key: Buffer.from("a"), value: Buffer.from("b") };
 
@@ -29,6 +32,12 @@ async function nextIsAnswered(client: Client<typeof KvService>): Promise<void> {
 const connectionIsClosed = () =>
   until(async () => (await harness.scrape()).includes("rstore_rpc_connections 0\n"), "a closed connection");
 
+/** Sets the server's clock ahead. A timeout that is short enough to wait for can pass before its call arrives. */
+function skip(ms: number): void {
+  const now = performance.now.bind(performance);
+  vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+}
+
 describe.each([
   ["gRPC", () => createGrpcTransport({ baseUrl: harness.baseUrl }), nextIsAnswered],
   [
@@ -42,25 +51,25 @@ describe.each([
     connectionIsClosed,
   ],
 ] as const)("a %s call whose caller disconnects before the response", (_name, transport, noticed) => {
-  async function counted(
-    options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
-    code: string,
-  ) {
+  const timeoutMs = 600_000;
+
+  async function counted(waitedMs: number, code: string) {
     const client = createClient(KvService, transport());
-    await expect(client.put(call, options)).rejects.toThrow();
+    const caller = new AbortController();
+    const failure = failureOf(client.put(call, { timeoutMs, signal: caller.signal }));
+    await until(() => harness.api.calls.length === 1, "a call");
+    skip(waitedMs);
+    caller.abort();
+    await failure;
     await noticed(client);
     release();
     const line = `{service="rstore.v1.KvService",method="Put",code="${code}"} 1\n`;
     await until(async () => (await harness.scrape()).includes(line), line);
   }
 
+  // The caller's clock starts before the call arrives, so the server sees less than the whole timeout.
   it("is counted as deadline_exceeded if its own deadline passed, because the store was too slow", () =>
-    counted({ timeoutMs: 600 }, "deadline_exceeded"));
+    counted(0.75 * timeoutMs, "deadline_exceeded"));
 
-  it("is counted as canceled if it had time left", async () => {
-    const caller = new AbortController();
-    const begun = until(() => harness.api.calls.length === 1, "a call").then(() => caller.abort());
-    await counted({ timeoutMs: 60_000, signal: caller.signal }, "canceled");
-    await begun;
-  });
+  it("is counted as canceled if it had time left", () => counted(0.25 * timeoutMs, "canceled"));
 });

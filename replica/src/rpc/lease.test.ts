@@ -1,5 +1,5 @@
 import { Reason } from "@rstore/proto/rstore/v1/kv";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { type MemberHarness, startMemberHarness } from "./member-harness.ts";
 import { detailOf, failureOf, until } from "./rpc-harness.ts";
 
@@ -69,18 +69,23 @@ it("many leases are renewed together, and the response reports ended leases", as
 });
 
 it("a renewed lease outlives its first TTL, and then ends with its keys", async () => {
+  const { time } = harness.member;
+  await until(() => !time.isHeld, "the cluster time runs");
+  // The test moves the cluster time itself, so that a pause of this process does not end the lease.
+  let timeMs = time.nowMs();
+  const stepped = vi.spyOn(time, "nowMs").mockImplementation(() => timeMs);
+  onTestFinished(() => stepped.mockRestore());
   const { lease, ttlMs } = await harness.lease.grant({ ttlMs: 400n });
   await harness.kv.put({ key: bytes("mine"), lease });
-  const beganMs = performance.now();
-  let renewedMs = beganMs;
-  while (performance.now() - beganMs < 4 * Number(ttlMs)) {
-    const askedMs = performance.now();
-    const answer = await harness.lease.keepAlive({ leases: [lease] });
-    // If the test itself was delayed for a whole TTL, the result is not an error.
-    if (answer.ttlMs[0] === 0n) expect(performance.now() - renewedMs).toBeGreaterThanOrEqual(Number(ttlMs));
-    renewedMs = askedMs;
+  for (let renewals = 0; renewals < 6; renewals++) {
+    timeMs += Number(ttlMs) - 1;
+    expect((await harness.lease.keepAlive({ leases: [lease] })).ttlMs).toEqual([ttlMs]);
   }
   expect(await isThere("mine")).toBe(true);
+
+  // The real clock continues from the time of the last renewal.
+  const renewedMs = performance.now();
+  stepped.mockRestore();
   await until(async () => !(await isThere("mine")), "the key goes with its lease");
   expect(performance.now() - renewedMs).toBeGreaterThanOrEqual(Number(ttlMs));
   expect((await harness.lease.keepAlive({ leases: [lease] })).ttlMs).toEqual([0n]);

@@ -122,30 +122,46 @@ describe.each([true, false])("a stream of watches, with the fast path: %s", (fas
     return revisions;
   }
 
-  it("sends every event to a slow caller, holds little data for it, and doesn't delay others", async () => {
+  /**
+   * Writes until a watch waits for its caller, and then more than twice what a stream holds. Returns the revisions, and
+   * how many of them were written before the watch waited.
+   */
+  async function outrunSlowCaller(written: (revision: bigint) => Promise<void> | void = () => {}) {
     const kv = createClient(KvService, grpc());
+    const value = new Uint8Array(60_000);
+    const revisions: bigint[] = [];
+    const put = async () => {
+      const { revision } = await kv.put({ key: bytes(`k${revisions.length % 7}`), value });
+      revisions.push(revision);
+      await written(revision);
+    };
+    while (lone.lifecycle.member!.watches.reading().waiting === 0) {
+      // 6 MB allow for the windows and buffers on the way.
+      expect(revisions.length, "puts before a watch waits").toBeLessThan(100);
+      await put();
+    }
+    const beforeWaiting = revisions.length;
+    for (let i = 0; i < 40; i++) await put();
+    return { revisions, beforeWaiting };
+  }
+
+  it("sends every event to a slow caller, holds little data for it, and doesn't delay others", async () => {
     const [slow, fast] = [await open({ watches: [all] }), await open({ watches: [all] })];
     await Promise.all([slow.next(), fast.next()]);
-    const puts = 500;
-    const value = new Uint8Array(60_000);
     const sentBefore = noMetrics.watchEvents.value;
-    const revisions = Array.from({ length: puts }, (_, at) => BigInt(at + 2));
-    const received = revisionsUntil(revisions.at(-1)!, fast.next);
-    for (let i = 0; i < puts; i++) await kv.put({ key: bytes(`k${i % 7}`), value });
-    expect(await received).toEqual(revisions);
-    // The whole data has 30 MB. The limit allows for the windows and buffers on the way.
-    expect(noMetrics.watchEvents.value - sentBefore - puts).toBeLessThan(puts / 5);
+    const { revisions, beforeWaiting } = await outrunSlowCaller(async (revision) => {
+      expect(await revisionsUntil(revision, fast.next)).toEqual([revision]);
+    });
+    expect(noMetrics.watchEvents.value - sentBefore - revisions.length).toBeLessThanOrEqual(beforeWaiting);
     expect(lone.lifecycle.member!.watches.reading()).toMatchObject({ open: 2, waiting: 1 });
     expect(await revisionsUntil(revisions.at(-1)!, slow.next)).toEqual(revisions);
   });
 
   it("tells a slow caller the revision to start from if its history is compacted", async () => {
-    const kv = createClient(KvService, grpc());
     const slow = await open({ watches: [all] });
     await slow.next();
-    const value = new Uint8Array(60_000);
-    for (let i = 0; i < 200; i++) await kv.put({ key: bytes("k"), value });
-    await kv.compact({ revision: 200n });
+    const { revisions } = await outrunSlowCaller();
+    await createClient(KvService, grpc()).compact({ revision: revisions.at(-2)! });
     const { store } = lone.lifecycle.member!.machine;
     await until(() => !store.compactionPending, "the history is removed");
     for (;;) {
