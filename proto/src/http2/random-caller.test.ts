@@ -12,6 +12,8 @@ import type { HeaderFields, StreamHandler } from "./types.ts";
 const firstSeed = Number(process.env.RSTORE_HTTP2_SEED ?? 1);
 const runs = Number(process.env.RSTORE_HTTP2_RUNS ?? 20);
 const timeoutMs = Math.max(runs, 20) * 6000;
+/** A conversation holds about 10 MB until it ends. */
+const runsAtOnce = 10;
 const ok = encodeHeaders({ ":status": 200 });
 const lastPing = Buffer.from("the end.");
 const trailers = encodeHeaders({ "grpc-status": "0" });
@@ -146,13 +148,16 @@ test(
   "every request of a random valid caller is answered completely, within its windows, and closed once",
   async () => {
     const seeds = Array.from({ length: runs }, (_, run) => firstSeed + run);
-    const conversations = seeds.map((seed) =>
-      converse(seed).catch((error: Error) => {
-        error.message = `RSTORE_HTTP2_SEED=${seed} RSTORE_HTTP2_RUNS=1: ${error.message}`;
-        throw error;
-      }),
-    );
-    await Promise.all(conversations);
+    const converseInTurn = async () => {
+      for (let seed = seeds.shift(); seed !== undefined; seed = seeds.shift()) {
+        await converse(seed).catch((error: Error) => {
+          seeds.length = 0;
+          error.message = `RSTORE_HTTP2_SEED=${seed} RSTORE_HTTP2_RUNS=1: ${error.message}`;
+          throw error;
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: runsAtOnce }, converseInTurn));
   },
   timeoutMs,
 );
