@@ -11,6 +11,7 @@ import { museum } from "../simulation/museum/museum.ts";
 import type { Mutation } from "../simulation/museum/mutation.ts";
 import { type SuiteReport, suiteVerdict, type Verdict } from "../simulation/museum/suite-verdict.ts";
 import { wholeNumber } from "../simulation/museum/whole-number.ts";
+import { Watchdog } from "./watchdog.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const RANDOMISED = ["schedule.test.ts", "schedule-partitions.test.ts"];
@@ -118,12 +119,13 @@ async function suite(scratch: string, kind: "examples" | "schedules"): Promise<V
       RSTORE_SCHEDULE_SECONDS: options.seconds?.toString(),
       RSTORE_SCHEDULE_SHRINK: "0",
     },
-    timeout: suiteTimeoutSeconds * 1000,
     stdio: "ignore",
   });
   const stop = () => child.kill();
+  const watchdog = new Watchdog(suiteTimeoutSeconds * 1000, stop);
   process.prependOnceListener("exit", stop);
   const [code, signal] = (await once(child, "exit")) as [number | null, string | null];
+  watchdog.stop();
   process.off("exit", stop);
   if (child.killed)
     return { failed: [], errors: [`the ${kind} did not end within ${suiteTimeoutSeconds} s`] };

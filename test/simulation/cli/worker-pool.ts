@@ -1,4 +1,5 @@
 import { type ChildProcess, fork } from "node:child_process";
+import { Watchdog } from "../../scripts/watchdog.ts";
 import { oneThread } from "../world/one-thread.ts";
 import { brokenOutcome, type Job, type JobRunner, nameOf, type Outcome } from "./job.ts";
 
@@ -32,16 +33,16 @@ export class WorkerPool implements JobRunner {
     const worker = this.#free.pop() ?? this.#start();
     return new Promise((resolve) => {
       const broken = (property: string, message: string): void => settle(brokenOutcome(property, message));
-      const timer = setTimeout(() => {
+      const watchdog = new Watchdog(this.#options.runMaxMs, () => {
         broken("ends", `${nameOf(job)} did not end within ${this.#options.runMaxMs / 1000} s of real time`);
         worker.process.kill("SIGKILL");
-      }, this.#options.runMaxMs);
+      });
       const ended = (code: number | null, signal: string | null): void =>
         broken("worker-died", `the worker ended with ${signal ?? `code ${code}`} in ${nameOf(job)}`);
       const settle = (outcome: Outcome): void => {
         if (worker.settle === undefined) return;
         worker.settle = undefined;
-        clearTimeout(timer);
+        watchdog.stop();
         worker.process.off("exit", ended);
         if (outcome.violation?.property === "worker-died" || outcome.violation?.property === "ends") {
           this.#all.delete(worker);

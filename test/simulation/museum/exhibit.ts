@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { Watchdog } from "../../scripts/watchdog.ts";
 import { oneThread } from "../world/one-thread.ts";
 import type { Catch, HuntRequest } from "./hunt.ts";
 import type { Mutation } from "./mutation.ts";
@@ -42,12 +43,12 @@ function huntFor(name: string, request: HuntRequest): Promise<Catch> {
   child.stderr.on("data", (chunk: Buffer) => {
     errors = (errors + chunk.toString()).slice(-2000);
   });
-  const timer = setTimeout(() => child.kill("SIGKILL"), RUN_TIMEOUT_MS);
-  child.stdout.on("data", () => timer.refresh());
+  const watchdog = new Watchdog(RUN_TIMEOUT_MS, () => child.kill("SIGKILL"));
+  child.stdout.on("data", () => watchdog.restart());
   return new Promise((resolve, reject) => {
     child.once("error", reject);
     child.once("close", (code, signal) => {
-      clearTimeout(timer);
+      watchdog.stop();
       // The code under test may print lines, too.
       if (code === 0) return resolve(JSON.parse(output.trimEnd().split("\n").at(-1)!) as Catch);
       if (!child.killed) {
