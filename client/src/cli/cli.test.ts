@@ -96,7 +96,7 @@ describe("keys", () => {
   });
 
   test("a timeout of an unreachable cluster does not claim that somebody holds the lock", async () => {
-    const argv = ["--endpoints", "http://127.0.0.1:1", "lock", "a", "--wait", "100ms", "--", "true"];
+    const argv = "--endpoints http://127.0.0.1:1 --timeout 2s lock a --wait 100ms -- true".split(" ");
     await expect
       .poll(() => rstore(argv))
       .toMatchObject({ code: 6, stderr: expect.stringContaining("can't connect") });

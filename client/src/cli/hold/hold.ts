@@ -1,6 +1,7 @@
+import { textFrom } from "../../bytes.ts";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
-import { linePrefix, type Turn, takeTurn } from "../../recipes/line.ts";
+import { isOfLine, linePrefix, type Turn, takeTurn } from "../../recipes/line.ts";
 import { ChildCommand, codeOfSignal, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
@@ -22,8 +23,6 @@ export interface HoldOptions {
 const endPatienceMs = 5_000;
 /** The time after which the user is told that the turn is kept for processes that the command has left. */
 const restNoteMs = 1_000;
-/** The timeout of the request that checks whether the cluster answers, after the wait was over. */
-const answerMaxMs = 2_000;
 
 /** Waits for a turn and holds it while the command runs. */
 export async function hold(context: CommandContext, options: HoldOptions): Promise<void> {
@@ -68,13 +67,8 @@ class Holder {
       if (error instanceof CliError) throw error;
       if (this.#endedBy !== undefined) throw new CliError(codeOfSignal(this.#endedBy));
       if (!(error instanceof RstoreError && error.facts.subject === "waitMs")) throw error;
-      // This fails if the turn did not come because the cluster is unreachable.
-      const { count } = await client.range({
-        prefix: linePrefix(name),
-        countOnly: true,
-        timeoutMs: answerMaxMs,
-      });
-      const why = count === 0n ? "did not get" : "another process holds";
+      // Without a wait, the error means that another client was first in the line.
+      const why = waitMs === 0 || (await isHeld(client, name)) ? "another process holds" : "did not get";
       const message = `${why} the ${what} ${name}: stopped waiting after ${waitMs! / 1_000} s`;
       throw new CliError(exitCodes.notApplied, message, { cause: error });
     }
@@ -138,6 +132,14 @@ class Holder {
     const { what, name } = this.#options;
     return new CliError(exitCodes.lost, `lost the ${what} ${name}: ${messageFrom(signal.reason)}`);
   }
+}
+
+/** Whether any client is in the line. Throws if the cluster is unreachable, which may be why a turn did not come. */
+async function isHeld(client: Client, name: string): Promise<boolean> {
+  for await (const { keyValues } of client.prefix(linePrefix(name)).rangePages({ keysOnly: true })) {
+    if (keyValues.some(({ key, lease }) => isOfLine(textFrom(key), lease))) return true;
+  }
+  return false;
 }
 
 /** The key of a turn. A transaction is safe if it compares the key's create revision with the token. */

@@ -1,0 +1,60 @@
+import { Code, ConnectError } from "@connectrpc/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { runCli } from "../../testing/cli-run.ts";
+import { clientOf } from "../../testing/client-harness.ts";
+import { type FakeHooks, FakeReplica } from "../../testing/fake-replica.ts";
+import { FakeStore } from "../../testing/fake-store.ts";
+
+async function replicaWith(hooks: FakeHooks) {
+  const fake = await new FakeReplica(new FakeStore(), hooks).start();
+  onTestFinished(() => fake.stop());
+  const lock = (wait: string) =>
+    runCli(["--endpoints", fake.url, "--timeout", "10m", "lock", "job", "--wait", wait, "--", "true"]);
+  return { store: fake.store, client: clientOf([fake]), lock };
+}
+
+/** The grant gets no answer, so every wait ends. */
+const silentLeases = { grant: () => new Promise<never>(() => {}) };
+const holderKey = "job/0000000000000001";
+const held = { code: 4, stderr: expect.stringContaining("another process holds the lock job") };
+
+test("--wait 0 has code 4 when it has seen the holder, even if later reads fail", async () => {
+  let reads = 0;
+  const { store, client, lock } = await replicaWith({
+    lease: { grant: () => ({ lease: 7n, ttlMs: 600_000n }), revoke: () => ({}) },
+    kv: {
+      range: (request): object => {
+        if (++reads > 1) throw new ConnectError("a later read", Code.Internal);
+        return store.range(request);
+      },
+    },
+  });
+  await client.put(holderKey, "", { lease: 1n });
+  expect(await lock("0")).toMatchObject(held);
+});
+
+test("the read that looks for the holder after a wait has the time of --timeout", async () => {
+  let timeoutMs: number | undefined;
+  const { store, client, lock } = await replicaWith({
+    lease: silentLeases,
+    kv: {
+      range: (request, context): object => {
+        timeoutMs ??= context.timeoutMs();
+        return store.range(request);
+      },
+    },
+  });
+  await client.put(holderKey, "", { lease: 1n });
+  expect(await lock("1ms")).toMatchObject(held);
+  expect(timeoutMs).toBeGreaterThan(60_000);
+});
+
+test("other keys and other locks below the name of a lock are not reported as its holder", async () => {
+  const { client, lock } = await replicaWith({ lease: silentLeases });
+  await client.put("job/last-run", "today");
+  await client.put("job/eu/0000000000000002", "", { lease: 2n });
+  expect(await lock("1ms")).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("did not get the lock job"),
+  });
+});
