@@ -105,6 +105,29 @@ describe("examples/chat", () => {
       expect([...eve.problems, ...dan.problems]).toEqual([]);
     });
 
+    it("keeps a draft with its conversation, so that it is not sent to somebody else", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const uma = await (await ChatPage.open(browsers[0]!, url)).signUp("uma");
+      const field = uma.page.getByRole("textbox", { name: "Message" });
+      await uma.writeTo("val");
+      await field.fill("only for val");
+      await uma.writeTo("wes");
+      expect(await field.inputValue()).toBe("");
+      await uma.writeTo("val");
+      expect(await field.inputValue()).toBe("only for val");
+    });
+
+    it("sends nothing for the Enter that confirms a word of an input method", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const yui = await (await ChatPage.open(browsers[0]!, url)).signUp("yui");
+      const field = yui.page.getByRole("textbox", { name: "Message" });
+      await yui.writeTo("zen");
+      await field.fill("難しい");
+      await field.dispatchEvent("keydown", { key: "Enter", isComposing: true });
+      await field.dispatchEvent("keydown", { key: "Enter", keyCode: 229 });
+      expect([await field.inputValue(), await yui.texts()]).toEqual(["難しい", []]);
+    });
+
     it("marks messages as read later if there were too many calls", async () => {
       const { url } = await ChatServer.start(cluster());
       const kay = await (await ChatPage.open(browsers[0]!, url)).signUp("kay");

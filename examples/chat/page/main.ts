@@ -8,6 +8,8 @@ import { Outbox } from "./outbox.ts";
 
 /** A busy server computes the digest of a password for a while. */
 const passwordTimeoutMs = 30_000;
+/** Some browsers end a composition before the Enter that confirms it, and mark that key only by this code. */
+const inputMethodKeyCode = 229;
 
 const connection = new Connection((isConnected) => {
   byId("status").hidden = isConnected;
@@ -16,6 +18,8 @@ const connection = new Connection((isConnected) => {
 const outbox = new Outbox(connection, show);
 const list = new ConversationList();
 const signedOut = new AbortController();
+/** The text that was typed and not sent, by partner. */
+const drafts = new Map<string, string>();
 let view: ConversationView | undefined;
 
 /** Shows the chat until the person signs out, here or elsewhere. */
@@ -69,13 +73,16 @@ function markRead(): void {
 function openFromAddress(): void {
   const partner = location.hash.slice(1);
   document.body.classList.toggle("open", partner !== "");
+  const field = byId<HTMLTextAreaElement>("text");
+  if (view !== undefined) drafts.set(view.partner, field.value);
+  field.value = drafts.get(partner) ?? "";
   view = undefined;
   if (partner !== "") {
     const opened = new ConversationView(partner, connection, outbox);
     view = opened;
     void opened.loadEarlier().then(show);
     // On a phone the keyboard would cover the conversation.
-    if (matchMedia("(hover: hover)").matches) byId("text").focus();
+    if (matchMedia("(hover: hover)").matches) field.focus();
   }
   byId("messages").replaceChildren();
   show();
@@ -131,7 +138,8 @@ byId("write").addEventListener("submit", (event) => {
   send();
 });
 byId("text").addEventListener("keydown", (event) => {
-  if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
+  const isComposing = event.isComposing || event.keyCode === inputMethodKeyCode;
+  if (event.key !== "Enter" || event.shiftKey || isComposing) return;
   event.preventDefault();
   send();
 });
