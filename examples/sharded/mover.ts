@@ -26,22 +26,27 @@ export class Mover {
 
   async run(): Promise<never> {
     for (;;) {
-      const failures: unknown[] = [];
-      // In any order, so that two gateways rarely move the same shard.
-      const waiting = [...shards].sort(() => Math.random() - 0.5).values();
-      const work = async () => {
-        for (const shard of waiting) {
-          await this.#settle(shard).catch((error: unknown) => failures.push(error));
-        }
-      };
-      await Promise.all(Array.from({ length: movesAtOnce }, work));
-      this.problem =
-        failures.length > 0
-          ? `${failures.length} of ${shards.length} shards were not moved: ${failures[0]}`
-          : undefined;
+      await this.settleAll();
       if (this.problem !== undefined) console.error(this.problem);
       await pause(intervalMs);
     }
+  }
+
+  /** One round: tries to move each shard that is not in its store. */
+  async settleAll(): Promise<void> {
+    const failures: unknown[] = [];
+    // In any order, so that two gateways rarely move the same shard.
+    const waiting = [...shards].sort(() => Math.random() - 0.5).values();
+    const work = async () => {
+      for (const shard of waiting) {
+        await this.#settle(shard).catch((error: unknown) => failures.push(error));
+      }
+    };
+    await Promise.all(Array.from({ length: movesAtOnce }, work));
+    this.problem =
+      failures.length > 0
+        ? `${failures.length} of ${shards.length} shards were not moved: ${failures[0]}`
+        : undefined;
   }
 
   async #settle(shard: string): Promise<void> {
@@ -57,15 +62,17 @@ export class Mover {
   async #begin(shard: string, before: Place | undefined, store: string): Promise<Place | undefined> {
     const place = { store, epoch: (before?.epoch ?? 0) + 1, from: before?.store ?? "" };
     // If the new store does not answer, this fails, and the shard stays where it is.
-    await this.#stores.at(store).transact(async (tx) => {
+    const isAccepted = await this.#stores.at(store).transact(async (tx) => {
       const [state, epoch] = ((await tx.getText(`states/${shard}`)) ?? "closed 0").split(" ");
-      if (state === "open" || Number(epoch) > place.epoch) {
-        throw new Error(
-          `${store} refuses shards. If this persists, it belongs to another map, or has two addresses in the list`,
-        );
-      }
+      if (state === "open" || Number(epoch) > place.epoch) return false;
       tx.put(`states/${shard}`, `arriving ${place.epoch}`);
+      return true;
     });
+    if (!isAccepted) {
+      // Another gateway was faster.
+      if (await this.#map.hasChanged(shard, before)) return undefined;
+      throw new Error(`${store} refuses shards: it belongs to another map, or has two addresses in the list`);
+    }
     return (await this.#map.changePlace(shard, before, place)) ? place : undefined;
   }
 

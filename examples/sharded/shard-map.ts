@@ -45,6 +45,11 @@ export class ShardMap {
     return text === undefined ? undefined : (JSON.parse(text) as Place);
   }
 
+  /** Asks the store, because the copy may be outdated. */
+  async hasChanged(shard: string, before: Place | undefined): Promise<boolean> {
+    return (await this.#store.getText(`shards/${shard}`)) !== JSON.stringify(before);
+  }
+
   /** Returns false if another gateway has changed the place. */
   async changePlace(shard: string, before: Place | undefined, after: Place): Promise<boolean> {
     const key = `shards/${shard}`;
@@ -63,9 +68,8 @@ export class ShardMap {
     for (const shard of shards) {
       const place = this.place(shard);
       if (place?.from !== undefined || place?.store !== chooseStore(shard, wanted)) toMove++;
-      // Until the end of the move, the former store is needed.
-      const at = place?.from || place?.store;
-      if (at !== undefined) stores[at] = (stores[at] ?? 0) + 1;
+      // During a move, either store may have the only copy of the keys.
+      for (const at of [place?.from, place?.store]) if (at) stores[at] = (stores[at] ?? 0) + 1;
     }
     return { stores, toMove };
   }

@@ -4,7 +4,9 @@ import type { AddressInfo } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { adoptStores } from "../../examples/sharded/kubernetes.ts";
 import type {} from "../../examples/sharded/main.ts";
+import { Mover } from "../../examples/sharded/mover.ts";
 import { ShardMap } from "../../examples/sharded/shard-map.ts";
+import { Stores } from "../../examples/sharded/stores.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest, useCluster } from "../cluster/use-cluster.ts";
@@ -25,8 +27,9 @@ describe("examples/sharded", () => {
       clusterForTest(3),
       clusterForTest(1),
     ]);
+    // The count includes the shards that are on their way: up to eight for each gateway.
     const partlyMoved = (gateway: ShardedGateway, to: Cluster) =>
-      eventually("some shards have moved", async () => (await gateway.status()).stores[urlOf(to)]! > 5, {
+      eventually("some shards have moved", async () => (await gateway.status()).stores[urlOf(to)]! > 21, {
         intervalMs: 2,
       });
 
@@ -136,6 +139,29 @@ describe("examples/sharded", () => {
       expect(JSON.parse(answer.body)).toMatchObject({ outcome: "not-applied" });
     }
     expect(await gateway.stop()).toBe(0);
+  });
+
+  it("lists a removed store while a shard is on its way there, because it may have the only copy", async () => {
+    const keys = store().client().prefix("undone/");
+    await keys.put("stores", "http://old");
+    await keys.putJson("shards/00", { store: "http://new", epoch: 2, from: "http://old" });
+    expect((await ShardMap.open(keys)).describe().stores).toEqual({ "http://old": 1, "http://new": 1 });
+  });
+
+  it("reports a store that refuses shards, but not if another gateway has moved them", async () => {
+    const target = await clusterForTest(1);
+    const moverOf = async (prefix: string) => {
+      const keys = target.client().prefix(prefix);
+      await keys.put("stores", urlOf(target));
+      const map = await ShardMap.open(keys);
+      // This gateway's copy of the map lags.
+      map.place = () => undefined;
+      return new Mover(map, new Stores());
+    };
+    const [fast, slow, ofAnotherMap] = [await moverOf("a/"), await moverOf("a/"), await moverOf("b/")];
+    for (const mover of [fast, slow, ofAnotherMap]) await mover.settleAll();
+    expect(slow.problem ?? "").not.toContain("refuses shards");
+    expect(ofAnotherMap.problem).toContain("refuses shards");
   });
 
   it("follows the ReplicatedStores with a label, but not into an empty list", async () => {
