@@ -166,6 +166,8 @@ describe("a directory", () => {
 });
 
 describe("a copied directory that is started while the original runs", () => {
+  const metricsOf = async ({ metricsUrl }: ReplicaProcess) => (await fetch(`${metricsUrl}/metrics`)).text();
+
   it("is refused and gets the reason, and the store with two remaining members continues (B2, E9)", async () => {
     const cluster = await clusterForTest(2);
     const client = cluster.client();
@@ -186,10 +188,13 @@ describe("a copied directory that is started while the original runs", () => {
             problem.includes("another process of this member") && problem.includes(original.peerUrl),
         ),
       );
+      expect.soft(await metricsOf(copy)).toMatch(/^rstore_replica_problem\{kind="already-running"\} 1$/m);
       await client.put("beside", `start ${round} of the copy`, { timeoutMs: 20_000 });
       await copy.kill();
     }
     expect(original.log()).not.toMatch(/already-running|stale-disk/);
+    const other = cluster.replicas.find((replica) => replica !== original)!;
+    expect(await metricsOf(other)).toMatch(/^rstore_peer_refused_total\{reason="already-running"\} [1-9]/m);
     await cluster.expectConverged();
   });
 });

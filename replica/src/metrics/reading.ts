@@ -11,6 +11,7 @@ export const problemKinds = [
   "no-leader",
   "not-caught-up",
   "disk-refused",
+  "already-running",
   "quota",
   "disk-low",
   "disk-full",

@@ -72,6 +72,7 @@ function read(change: {
     identity: () => sample.identity,
     answerState: () => sample.state,
     readiness: () => [],
+    otherProcess: () => undefined,
   };
   const report = { state: "ok", reason: undefined, freeBytes: 1, totalBytes: 2, hasReserve: true };
   const parts = {

@@ -38,7 +38,10 @@ export function collectReading(parts: ReadingParts): ReplicaReading | undefined 
   };
 }
 
-function problemsOf({ lifecycle, disk, place }: ReadingParts, diskRefused: boolean): readonly ProblemKind[] {
+function problemsOf(
+  { replica, lifecycle, disk, place }: ReadingParts,
+  diskRefused: boolean,
+): readonly ProblemKind[] {
   const { member } = lifecycle;
   const { state, reason } = disk.report;
   const isBlank = member === undefined && !lifecycle.isRemoved && lifecycle.recovery === undefined;
@@ -51,6 +54,7 @@ function problemsOf({ lifecycle, disk, place }: ReadingParts, diskRefused: boole
     "no-leader": member?.readiness.isCutOffFor(0) ?? false,
     "not-caught-up": member !== undefined && !member.readiness.isCaughtUp,
     "disk-refused": diskRefused,
+    "already-running": replica.otherProcess() !== undefined,
     quota: state === "low" && reason === "quota",
     "disk-low": state === "low" && reason === "disk",
     "disk-full": state === "full",

@@ -69,13 +69,11 @@ export class PeerDesk implements PeerHandler {
     this.#diskRefusals = diskRefusals;
   }
 
-  async admit(hello: PeerHello): Promise<PeerRefusal | undefined> {
-    const refusal = this.#judge(hello);
-    if (refusal !== undefined) this.#metrics.peersRefused.labels({ reason: refusal.reason }).increment();
-    return refusal;
+  callerRefused({ reason }: PeerRefusal): void {
+    this.#metrics.peersRefused.labels({ reason }).increment();
   }
 
-  #judge(hello: PeerHello): PeerRefusal | undefined {
+  async admit(hello: PeerHello): Promise<PeerRefusal | undefined> {
     if (this.#lifecycle.resetting) return { reason: "not-ready", message: "the replica is being reset" };
     const { memberId, clusterId, removedIndex } = this.#lifecycle.directory.identity;
     if (this.#lifecycle.stopping) return { reason: "not-ready", message: "the replica is stopping" };

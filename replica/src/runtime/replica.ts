@@ -125,11 +125,16 @@ export class Replica implements ReplicaApi, StateReads {
     return this.#parts.diskRefusals.isRefused(this.#lifecycle.identity().memberId);
   }
 
+  /** The message of peers that refuse this replica, because another process of its member answers. */
+  otherProcess(): string | undefined {
+    return this.#parts.diskRefusals.otherProcess(this.#lifecycle.identity().memberId);
+  }
+
   /** All problems of the replica, including those that do not make it unready. */
   problems(): readonly string[] {
     const disk = this.#parts.disk.problems();
     const refused = this.#isDiskRefused ? "peers refuse the disk as an old copy" : undefined;
-    const other = this.#parts.diskRefusals.otherProcess(this.#lifecycle.identity().memberId);
+    const other = this.otherProcess();
     const { resetting } = this.#lifecycle;
     const isLeaking = !resetting && this.#lifecycle.directory.snapshots.storeLeaksPages;
     const leaks = isLeaking ? LEAKING_STORE : undefined;

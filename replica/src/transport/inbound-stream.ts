@@ -39,6 +39,12 @@ export function assertCertified(
 
 /** Checks a hello, first by the rules of the transport and then by the handler. */
 export async function judge(parts: InboundParts, hello: PeerHello): Promise<PeerRefusal | undefined> {
+  const refusal = await findRefusal(parts, hello);
+  if (refusal !== undefined) parts.handler.callerRefused(refusal);
+  return refusal;
+}
+
+async function findRefusal(parts: InboundParts, hello: PeerHello): Promise<PeerRefusal | undefined> {
   const { handler, links } = parts;
   const maybeSecond = links.firstDial(hello) !== undefined || links.otherProcesses(hello).length > 0;
   const second = maybeSecond ? await refuseSecondProcess(parts, hello) : undefined;

@@ -163,6 +163,8 @@ export class RecordingHandler implements PeerHandler {
     this.refusals.push({ peer, refusal });
   }
 
+  callerRefused(): void {}
+
   snapshotFetched(peer: MemberId, ok: boolean): void {
     this.fetched.push({ peer, ok });
   }

@@ -77,6 +77,8 @@ export interface ForwardOrigin {
 export interface PeerHandler {
   /** Decides whether to accept a stream, before anything else on it is read. */
   admit(hello: PeerHello): Promise<PeerRefusal | undefined>;
+  /** This member refused a stream or call, by `admit` or by a rule of the transport. */
+  callerRefused(refusal: PeerRefusal): void;
   /** The hello for this member's own streams. */
   hello(to: MemberId): PeerHello;
   /** Messages that arrived together. Their checksum was verified, and `from` and `to` match the hello. */

@@ -163,6 +163,7 @@ function whileAlive(handler: PeerHandler, life: Life, world: World): PeerHandler
   };
   return {
     admit: (hello) => (life.isOver ? new Promise(() => {}) : handler.admit(hello)),
+    callerRefused: (refusal) => alive(() => handler.callerRefused(refusal)),
     hello: (to) => handler.hello(to),
     receive(messages, hello) {
       if (life.isOver) return;
