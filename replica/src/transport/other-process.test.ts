@@ -32,7 +32,7 @@ describe("a second process of a member is refused", () => {
     await until("refusals", () => copy.handler.refusals.length >= 3);
     expect(copy.handler.refusals[0]!.refusal).toMatchObject({
       reason: "already-running",
-      message: expect.stringContaining("another process of this member answers"),
+      message: expect.stringMatching(/^another process of this member answers.*stop the refused process/),
     });
     expect(two.handler.disconnects).toEqual([]);
     original.transport.send([heartbeat(1n, 2n, 4n)]);

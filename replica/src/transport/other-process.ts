@@ -54,6 +54,6 @@ function alreadyRunning({ process: { incarnation, startedMs }, peerUrl }: Proces
   const started = startedMs === 0n ? "" : `, running since ${describeTime(startedMs)}`;
   return {
     reason: "already-running",
-    message: `another process of this member answers${where} (start ${incarnation} of its disk${started}): one of the two runs on a copy of the other's data directory; stop that one and delete the copy`,
+    message: `another process of this member answers${where} (start ${incarnation} of its disk${started}): one of the two runs on a copy of the other's data directory; stop the refused process, even if it is the original, because it may lack acknowledged writes`,
   };
 }
