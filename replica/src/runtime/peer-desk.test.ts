@@ -88,6 +88,7 @@ test("a replica refuses streams during a reset, and ignores refusals of its own"
   const desk = deskWith(lifecycle, undefined, metrics);
   expect(await desk.admit(hello)).toMatchObject({ reason: "not-ready" });
   expect(() => desk.refused(ownHello, { reason: "removed", index: 5n })).not.toThrow();
+  desk.callerRefused({ reason: "not-ready", message: "the replica is being reset" });
   expect(metrics.peersRefused.labels({ reason: "not-ready" }).value).toBe(1);
   expect(metrics.refusedByPeers.labels({ reason: "removed" }).value).toBe(1);
 });
@@ -101,7 +102,7 @@ test("a member answers any sender, also on a stream from before it was a member"
   const desk = deskWith(lifecycle);
   desk.receive([heartbeat], hello);
   desk.receive([heartbeat], hello);
-  expect(connected).toEqual([[{ memberId: 1n, peerUrl: hello.peerUrl }]]);
+  expect(connected).toEqual([[{ memberId: 1n, peerUrl: hello.peerUrl, isRemoved: false }]]);
   expect(received).toHaveLength(2);
 });
 
