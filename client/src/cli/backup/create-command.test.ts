@@ -1,3 +1,4 @@
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import {
   mkdtempSync,
@@ -14,6 +15,8 @@ import { appendFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
@@ -29,6 +32,20 @@ async function* readBackup({ afterRevision }: ReadBackupRequest) {
   yield create(ReadBackupResponseSchema, { part: { case: "begin", value: begin } });
   yield create(ReadBackupResponseSchema, { part: { case: "end", value: {} } });
 }
+
+test("the jobs in the crontab of the guide write backups, and print nothing for cron to mail", async () => {
+  const guide = readFileSync(new URL("../../../../docs/guide/backup.md", import.meta.url), "utf8");
+  const launcher = fileURLToPath(new URL("../../../bin/rstore.js", import.meta.url));
+  const folder = mkdtempSync(join(tmpdir(), "rstore-cron-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const env = { ...process.env, RSTORE_ENDPOINTS: (await replica({ readBackup })).url };
+  for (const [, job] of guide.matchAll(/^(?:[\d*/]+ +){5}(rstore .*)$/gm)) {
+    const script = `rstore() { '${process.execPath}' '${launcher}' "$@"; }\n${job!.replaceAll("/backups", ".")}`;
+    const output = await promisify(execFile)("sh", ["-c", script], { cwd: folder, env });
+    expect(output).toEqual({ stdout: "", stderr: "" });
+  }
+  expect(readdirSync(folder)).toHaveLength(2);
+}, 60_000);
 
 test("after a change of the encryption key, the next backup is a full copy", async () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-keys-"));
