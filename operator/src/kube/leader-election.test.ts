@@ -128,6 +128,38 @@ describe("leader election (E17)", () => {
     expect(a.events).toEqual(["started"]);
   });
 
+  it("still leads when a slow API server stores a renewal and does not answer it", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await clock.advance(1);
+    const ref = { apiVersion: "", kind: "Lease", namespace: "rstore", name: "operator" };
+    // The stored renewal changes the version of the lease. The next one needs three calls: a write that is refused, a read, and a write.
+    await client.mergePatch(ref, { metadata: { labels: { version: "next" } } });
+    const after = (ms: number) => new Promise<void>((resolve) => void clock.after(ms, resolve));
+    let calls = 0;
+    client.before = async () => {
+      calls += 1;
+      if (calls > 1) return after(600);
+      await after(5000);
+      throw new KubeError("unavailable", "no answer");
+    };
+    await clock.advance(30_000);
+    expect(a.events).toEqual(["started"]);
+  });
+
+  it("waits between renewals that fail at once", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await clock.advance(1);
+    let calls = 0;
+    client.before = () => {
+      calls += 1;
+      throw new KubeError("unavailable", "connection refused");
+    };
+    await clock.advance(7000);
+    expect(calls).toBe(3);
+  });
+
   it("stops soon even if a call hangs", async () => {
     const a = candidate("a");
     a.election.start();

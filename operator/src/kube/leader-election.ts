@@ -105,7 +105,9 @@ export class LeaderElection {
       if (!isKubeError(error, "conflict")) log(`leader election: ${(error as Error).message}`);
     }
     if (this.#stopped) return;
-    this.#cancel = clock.after(retryMs, () => {
+    // A leader counts the pause from the request: after a timeout it needs the rest of its deadline for the next calls.
+    const pauseMs = this.#leads ? Math.max(0, askedMs + retryMs - clock.nowMs()) : retryMs;
+    this.#cancel = clock.after(pauseMs, () => {
       this.#attempt = this.#try();
     });
   }
