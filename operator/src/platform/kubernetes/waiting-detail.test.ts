@@ -43,6 +43,24 @@ it("says where the key goes when a restore asks for an option", () => {
   );
 });
 
+it.each([
+  ["backup", "backup", ", or remove spec.backup"],
+  ["restore", "restore", ""],
+  ["restore", "recover", ""],
+])("names spec.version when container %s has an image without `rstore %s`", (name, command, otherwise) => {
+  // The words of 0.1.0.
+  const message = `error: unknown command '${command}'\n(add --help for how to use it)\n`;
+  const container = {
+    name,
+    state: { waiting: { reason: "CrashLoopBackOff" } },
+    lastState: { terminated: { exitCode: 2, message } },
+  };
+  const status = { [name === "backup" ? "containerStatuses" : "initContainerStatuses"]: [container] };
+  expect(replicaFromPod({ ...podWith({}), status }).detail).toBe(
+    `its image is too old for \`rstore ${command}\`: set spec.version or spec.image to a newer version${otherwise}`,
+  );
+});
+
 it("a restore that runs again says why its last attempt failed", () => {
   const after = (exitCode: number) => {
     const lastState = { terminated: { exitCode, message: "rstore: can't list s3://b" } };

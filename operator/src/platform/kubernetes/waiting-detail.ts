@@ -117,8 +117,16 @@ function crashWords(pod: V1Pod): string | undefined {
   if (ended?.terminated === undefined) return undefined;
   if (isOutOfMemory(ended)) return memoryWords(pod);
   const { exitCode, message } = ended.terminated;
+  const missing = message?.match(/^error: unknown command '(backup|restore|recover)'/m)?.[1];
+  if (missing !== undefined) return oldImageWords(missing);
   const said = lastWords(message);
   return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}${optionAdvice(said, name)}`}`;
+}
+
+/** Backups, restores and recoveries run in the image of the replicas, and that of 0.1.0 has none of these commands. */
+function oldImageWords(command: string): string {
+  const otherwise = command === "backup" ? ", or remove spec.backup" : "";
+  return `its image is too old for \`rstore ${command}\`: set spec.version or spec.image to a newer version${otherwise}`;
 }
 
 /** `rstore` asks for an option, which a user can't give to the containers that write and restore backups. */
