@@ -181,8 +181,9 @@ export type MemberKind = "voter" | "learner" | "outgoing";
 
 export interface ConfiguredMember {
   readonly id: MemberId;
+  /** On Kubernetes the name of the member's pod, if that is known. */
   readonly name: string;
-  /** From the member's name; undefined: the name has another form. */
+  /** From the name in the configuration; undefined: the name has another form. */
   readonly slot: number | undefined;
   /** In a joint configuration: `voter` votes in the incoming half, `outgoing` in the outgoing half only. */
   readonly kind: MemberKind;

@@ -39,6 +39,7 @@ interface Situation {
   readonly strangerMet?: InputParts["strangerMet"];
   readonly obstacles?: readonly Obstacle[];
   readonly handovers?: InputParts["handovers"];
+  readonly status?: ReplicatedStore["status"];
 }
 
 /** The member that is expected in slot 0. */
@@ -52,7 +53,7 @@ async function inputOf({ client = new FakeKubeClient(), pod, claim, storageClass
       storageClassName === undefined ? resource : { ...resource, spec: { storage: { storageClassName } } },
     ),
     objects: {
-      resource,
+      resource: { ...resource, ...(more.status && { status: more.status }) },
       statefulSet: undefined,
       budget: undefined,
       others: new Map(),
@@ -364,6 +365,27 @@ it("a request to hand over does not count against a member that handed over and 
   expect(await countedWhile(10n, handovers)).toEqual({ leader: ids[0], count: 1 });
   expect(await countedWhile(11n, handovers)).toEqual({ leader: ids[1], count: 0 });
   expect(await countedWhile(10n, handovers)).toEqual({ leader: ids[0], count: 0 });
+});
+
+it("members are named after their pods when their volumes came back in other slots", async () => {
+  const header = { leaderId: 10n, term: 4n };
+  server = await FakeReplicaServer.start({
+    identity: () => ({ ...who, memberId: 10n, clusterId: 2n }),
+    status: () => ({ header, role: Role.LEADER }),
+    listMembers: () => ({
+      header,
+      members: [
+        { id: 10n, name: "demo-1", kind: MemberKind.VOTER },
+        { id: 11n, name: "demo-0", kind: MemberKind.VOTER },
+        { id: 12n, name: "demo-2", kind: MemberKind.VOTER },
+      ],
+      progress: [{ memberId: 10n, active: true }],
+    }),
+  });
+  // The first member answers, the second is known from the status, and the third has never been seen.
+  const status = { members: [{ id: "000000000000000b", slot: 1 }] } as never;
+  const { configuration } = await inputOf({ pod: podOn("n1"), address: server.address, status });
+  expect(configuration?.members.map(({ name }) => name)).toEqual(["demo-0", "demo-1", "demo-2"]);
 });
 
 it("the outages of pods that are gone are forgotten", async () => {

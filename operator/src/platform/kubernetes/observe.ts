@@ -151,7 +151,7 @@ function blockedBy(store: Store, { kind, name }: OwnObstacle): Obstacle["blocks"
 }
 
 async function configurationOf(
-  { store, removed }: InputParts,
+  { store, objects, removed }: InputParts,
   addresses: ReadonlyMap<number, ReplicaAddress>,
   replicas: ReadonlyMap<number, ObservedReplica>,
 ): Promise<Configuration | undefined> {
@@ -161,7 +161,15 @@ async function configurationOf(
   });
   const configuration = await observeConfiguration(asked, (name) => slotOf(store, name));
   if (configuration === undefined) return undefined;
-  return { ...configuration, removed: [...removed].map(([id, index]) => ({ id, index })) };
+  // A member keeps its name when its volume comes back in another slot. People take names in the status for those of pods.
+  const remembered = objects.resource.status?.members ?? [];
+  const members = configuration.members.map((member) => {
+    const slot =
+      [...replicas].find(([, { answer }]) => answer?.memberId === member.id)?.[0] ??
+      remembered.find(({ id }) => id === member.id)?.slot;
+    return slot === undefined ? member : { ...member, name: names.pod(store, slot) };
+  });
+  return { ...configuration, members, removed: [...removed].map(([id, index]) => ({ id, index })) };
 }
 
 export function replicaAddress(ip: string): ReplicaAddress {
