@@ -1,5 +1,4 @@
 import net from "node:net";
-import { setImmediate } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
 import { peerLimits } from "./limits.ts";
 import { refuseSecondProcess } from "./other-process.ts";
@@ -100,7 +99,7 @@ describe("a second process of a member is refused", () => {
     const refusal = refuseSecondProcess(parts as never, new RecordingHandler(1n).hello(2n));
     // After a pause, Node.js runs the timers before it reads the sockets.
     for (const callback of timers.splice(0)) callback();
-    await setImmediate();
+    await new Promise((resolve) => setImmediate(resolve));
     pong.resolve(true);
     await expect(refusal).resolves.toMatchObject({ reason: "already-running" });
   });
