@@ -72,7 +72,9 @@ export function checkSleeps(files: readonly SourceFile[]): Violation[] {
       }
     }
     for (const { specifier, line } of file.imports) {
-      if (/^(node:)?timers\/promises$/.test(specifier)) violations.push({ file: file.path, line, message });
+      if (!/^(node:)?timers\/promises$/.test(specifier)) continue;
+      const advice = "wait for the condition itself, or for one turn with the global setImmediate";
+      violations.push({ file: file.path, line, message: `a test imports ${specifier}; ${advice}` });
     }
   }
   return violations;

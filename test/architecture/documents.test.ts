@@ -97,10 +97,16 @@ describe("references in the documents", () => {
   it("every relative link and anchor resolves", () => expectNone(checkLinks(documents, exists)));
   it("every path in backticks exists", () => expectNone(checkNamedPaths(documents, exists)));
   it("ARCHITECTURE.md has a line for each folder of proto, replica and operator", () => {
+    // A folder of another branch stays behind if it has an ignored file, such as .DS_Store.
+    const hasSources = (room: string) =>
+      readdirSync(join(repositoryRoot, room), { recursive: true, encoding: "utf8" }).some((name) =>
+        name.endsWith(".ts"),
+      );
     const rooms = ["proto/src", "replica/src", "operator/src"].flatMap((folder) =>
       readdirSync(join(repositoryRoot, folder), { withFileTypes: true })
         .filter((entry) => entry.isDirectory())
-        .map(({ name }) => `${folder}/${name}`),
+        .map(({ name }) => `${folder}/${name}`)
+        .filter(hasSources),
     );
     const text = readRepositoryFile("ARCHITECTURE.md");
     expect(rooms.filter((room) => !text.includes(`\`${room}\``))).toEqual([]);

@@ -218,6 +218,11 @@ describe("text", () => {
     expect(broken(checkSleeps, "test/a.test.ts", text)).toEqual(["test/a.test.ts:1"]);
   });
 
+  it("names the module if a test imports timers that need not sleep", () => {
+    const file = sourceFile("test/a.test.ts", 'import { setImmediate } from "node:timers/promises";');
+    expect(checkSleeps([file])[0]?.message).toContain("imports node:timers/promises");
+  });
+
   it("allows a deadline, and a pause in a function that waits for a condition", () => {
     expect(broken(checkSleeps, "test/a.test.ts", "const timer = setTimeout(abort, 1_000);")).toEqual([]);
     expect(broken(checkSleeps, "test/wait-for.ts", "await new Promise((r) => setTimeout(r, 5));")).toEqual(
