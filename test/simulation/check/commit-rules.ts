@@ -88,7 +88,7 @@ function checkDurable(ledgers: Ledgers, move: CommitMove, record: EntryRecord): 
   const fail = (one: ConfigurationRecord, entry: EntryRecord): void =>
     ledgers.world.fail(
       "commit-durable",
-      `${formatId(member)} commits ${describeRecord(entry)}, durable on ${entry.durableOn.map(formatId).join(",")}; ` +
+      `${formatId(member)} commits ${describeRecord(entry)}, durable on ${entry.durableOn.map(formatId).join(",") || "no member"}; ` +
         `in force is that of ${one.index}: ${describeConfiguration(one.configuration)}`,
     );
   const inForce = tip.configuration;

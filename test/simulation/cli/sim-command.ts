@@ -17,7 +17,7 @@ export const exitCodes = { ok: 0, violation: 1, usage: 64 } as const;
 const examples = `
 Examples:
   npm run sim -- --seed 4711                     one run again, from its seed
-  npm run sim -- --seed 4711 --trace run.txt     the same, with a transcript of everything that happens
+  npm run sim -- --seed 4711 --trace trace.txt   the same, with a transcript of everything that happens
   npm run sim -- --seeds 1..2000 --workers 2     many, until one breaks a property
   npm run sim -- --fresh --minutes 10            seeds that nobody has tried, for ten minutes
   npm run sim -- --plan failure.json             a shrunk plan from a file

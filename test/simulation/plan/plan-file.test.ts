@@ -21,6 +21,11 @@ test("a plan that is written to a file and read again is unchanged", () => {
   }
 });
 
+test("a plan that an editor saved with a byte-order mark is read", () => {
+  const text = formatPlan(drawPlan(1));
+  expect(readPlan(write(`\uFEFF${text}`))).toEqual(JSON.parse(text));
+});
+
 test("an invalid file is refused with the problem", () => {
   const { seed, shape } = drawPlan(1);
   expect(() => readPlan(join(folder, "missing.json"))).toThrow("cannot be read");

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readTextFile } from "@rstore/proto/program/text-file";
 import { operatorFaultDrawers } from "../operator/draw-operator-faults.ts";
 import { faultDrawers } from "./fault-drawers.ts";
 import type { Plan } from "./types.ts";
@@ -16,7 +16,7 @@ export function formatPlan({ seed, shape, faults }: Plan): string {
 export function readPlan(path: string): Plan {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(readFileSync(path, "utf8"));
+    parsed = JSON.parse(readTextFile(path));
   } catch (error) {
     throw new Error(`${path} cannot be read as a plan: ${(error as Error).message}`);
   }
