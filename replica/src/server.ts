@@ -134,7 +134,7 @@ export async function startReplica(
   const isFull = (): boolean => disk.report.state !== "ok";
   const guard = openGuard(replica, config, log);
   const clientServer = await serveClients(guard, config, isFull, port);
-  metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, clock, transport }));
+  metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, tls, clock, transport }));
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);
   const problems = new ProblemWatch({ problems: () => replica.problems(), clock, log });

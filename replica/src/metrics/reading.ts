@@ -16,6 +16,7 @@ export const problemKinds = [
   "disk-low",
   "disk-full",
   "directory-lost",
+  "certificate",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

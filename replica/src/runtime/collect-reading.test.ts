@@ -54,6 +54,7 @@ function read(change: {
   disk?: object;
   refused?: boolean;
   isInPlace?: boolean;
+  tlsProblems?: readonly string[];
 }) {
   const sample = replicaReading();
   const usage = { usedBytes: 10, fileBytes: 30 };
@@ -80,6 +81,7 @@ function read(change: {
     lifecycle,
     disk: { report: { ...report, ...change.disk } },
     place: { isInPlace: change.isInPlace ?? true },
+    tls: { problems: () => change.tlsProblems ?? [] },
     clock: { nowMs: () => 5000 },
     transport: { stats: () => [peerReading(2n), peerReading(3n)] },
   };
@@ -167,6 +169,7 @@ describe("problems", () => {
     ["a disk that runs out (B11)", { disk: { state: "low", reason: "disk" } }, ["disk-low"]],
     ["a full disk (B11)", { disk: { state: "full", reason: "disk" } }, ["disk-full"]],
     ["an old copy of a disk (B2)", { refused: true }, ["disk-refused"]],
+    ["a new certificate that can't be used", { tlsProblems: ["it is not used"] }, ["certificate"]],
   ])("%s", (_what, change, problems) => {
     expect(read(change)?.problems).toEqual(problems);
   });

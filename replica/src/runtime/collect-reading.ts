@@ -16,6 +16,7 @@ export interface ReadingParts {
   readonly lifecycle: Lifecycle;
   readonly disk: DiskWatch;
   readonly place: { readonly isInPlace: boolean };
+  readonly tls: { problems(): readonly string[] };
   readonly clock: Pick<Clock, "nowMs">;
   readonly transport: { stats(): readonly PeerStats[] };
 }
@@ -39,7 +40,7 @@ export function collectReading(parts: ReadingParts): ReplicaReading | undefined 
 }
 
 function problemsOf(
-  { replica, lifecycle, disk, place }: ReadingParts,
+  { replica, lifecycle, disk, place, tls }: ReadingParts,
   diskRefused: boolean,
 ): readonly ProblemKind[] {
   const { member } = lifecycle;
@@ -59,6 +60,7 @@ function problemsOf(
     "disk-low": state === "low" && reason === "disk",
     "disk-full": state === "full",
     "directory-lost": !place.isInPlace,
+    certificate: tls.problems().length > 0,
   };
   return (Object.keys(holds) as ProblemKind[]).filter((kind) => holds[kind]);
 }
