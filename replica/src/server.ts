@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { lookup } from "node:dns/promises";
 import { assembleReplica } from "./assemble-replica.ts";
 import type { Console } from "./console/console.ts";
 import { diagnose } from "./diagnose.ts";
@@ -26,7 +27,7 @@ import { valuesOf } from "./rpc/peer-rights.ts";
 import { openTls, type ReplicaTls } from "./rpc/replica-tls.ts";
 import { RequestLog } from "./rpc/request-log.ts";
 import { usersMissing } from "./runtime/access-errors.ts";
-import { unreachableBy } from "./runtime/advertised-url.ts";
+import { loopbackBehind, unreachableBy } from "./runtime/advertised-url.ts";
 import { systemClock } from "./runtime/clock.ts";
 import { collectReading } from "./runtime/collect-reading.ts";
 import type { ReplicaConfig } from "./runtime/config.ts";
@@ -232,7 +233,21 @@ function openAddress(setting: string, port: number): string {
   return setting.replace(/\d+$/, `${port}`);
 }
 
-/** Logs a warning if the replica advertises a URL that others can't reach. */
+/** Logs a warning for each port that listens at a name which stands for loopback on this machine. */
+async function reportLoopback(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
+  for (const [setting, listens] of [
+    ["--client-listen", config.clientListen],
+    ["--etcd-listen", config.etcdListen],
+    ["--peer-listen", config.peerListen],
+    ["--metrics-listen", config.metricsListen],
+  ] as const) {
+    if (listens === "") continue;
+    const address = await loopbackBehind(endpoint(listens, config).host, lookup).catch(() => undefined);
+    if (address !== undefined) log.record("replica.loopback", { setting, listens, address });
+  }
+}
+
+/** Logs a warning if others can't reach an advertised URL or a port. */
 function reportHidden(config: ReplicaConfig, log: ReplicaEvents): void {
   const { clientListen, peerListen } = config;
   for (const [setting, url, listens] of [
@@ -242,6 +257,7 @@ function reportHidden(config: ReplicaConfig, log: ReplicaEvents): void {
     const isHidden = unreachableBy(url) !== undefined && unreachableBy(`http://${listens}`) !== "local";
     if (isHidden) log.record("replica.hidden", { setting, url, listens });
   }
+  void reportLoopback(config, log);
 }
 
 interface Probes {

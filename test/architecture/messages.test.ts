@@ -57,6 +57,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
       "replica.hidden",
       "replica.leave.failed",
       "replica.lines.lost",
+      "replica.loopback",
       "replica.removed",
       "replica.reset",
       "storage.repaired",

@@ -8,6 +8,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "replica.identity": "process",
   "replica.started": null,
   "replica.hidden": null,
+  "replica.loopback": null,
   "replica.founded": "configuration",
   "replica.joins": "configuration",
   "replica.join.waits": "problem",

@@ -46,6 +46,18 @@ export const processMessages = defineMessages({
     action:
       "Set it to a URL with the name or address of this machine, unless all replicas and clients run on it.",
   },
+  "replica.loopback": {
+    level: "warn",
+    text: "{setting} is {listens}, and this machine resolves the name to {address}, so other machines can't connect: listen at 0.0.0.0 or at an IP address of this machine",
+    fields: {
+      setting: "the setting with the address",
+      listens: "its value",
+      address: "the loopback address at which the port is open",
+    },
+    meaning:
+      "The name stands for loopback here. Debian and Ubuntu write such a line for the host's name into /etc/hosts.",
+    action: "Change the setting or /etc/hosts, unless all callers of this port run on this machine.",
+  },
   "replica.founded": {
     level: "info",
     text: "bootstraps cluster {cluster}",

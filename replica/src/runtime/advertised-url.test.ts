@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unreachableBy } from "./advertised-url.ts";
+import { loopbackBehind, unreachableBy } from "./advertised-url.ts";
 
 test.each([
   ["http://0.0.0.0:4101", "nowhere"],
@@ -14,4 +14,16 @@ test.each([
   ["http://localhost.example:4101", undefined],
 ])("others reach %s: %s", (url, why) => {
   expect(unreachableBy(url)).toBe(why);
+});
+
+test.each([
+  ["a.example", "127.0.1.1", "127.0.1.1"],
+  ["a.example", "::1", "::1"],
+  ["a.example", "10.0.0.1", undefined],
+  ["a.example", "2001:db8::1", undefined],
+  ["localhost", "127.0.0.1", undefined],
+  ["127.0.0.1", "127.0.0.1", undefined],
+  ["::1", "::1", undefined],
+])("listening at %s, which resolves to %s, is loopback by surprise: %s", async (host, address, found) => {
+  expect(await loopbackBehind(host, async () => ({ address }))).toBe(found);
 });

@@ -7,3 +7,20 @@ export function unreachableBy(advertised: string): "nowhere" | "local" | undefin
   if (["", "0.0.0.0", "[::]"].includes(host)) return "nowhere";
   return /^(127\.[\d.]+|\[::1\]|(.+\.)?localhost)$/.test(host) ? "local" : undefined;
 }
+
+/**
+ * The loopback address that the name of a machine resolves to, as by the line for 127.0.1.1 in Debian's /etc/hosts.
+ * Undefined if the host has another address, or says itself that it is loopback.
+ */
+export async function loopbackBehind(
+  host: string,
+  lookup: (host: string) => Promise<{ readonly address: string }>,
+): Promise<string | undefined> {
+  if (isLoopback(host)) return undefined;
+  const { address } = await lookup(host);
+  return isLoopback(address) ? address : undefined;
+}
+
+function isLoopback(host: string): boolean {
+  return unreachableBy(`http://${host.includes(":") ? `[${host}]` : host}`) === "local";
+}
