@@ -23,6 +23,7 @@ const ofOutsider: ReadonlySet<Reason> = new Set<Reason>(["not-initialized", "mem
 const lastingLimits: ReadonlySet<string | undefined> = new Set([
   "delete_max_keys",
   "txn_max_operations",
+  "txn_put_max_keys",
   "txn_delete_max_keys",
   "txn_scan_max_keys",
   "txn_result_max_bytes",

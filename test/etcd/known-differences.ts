@@ -242,6 +242,19 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Neither call shows a key. Revoking the lease and listing its keys need the rights.",
   },
   {
+    call: "RoleGrantPermission for a range that the role has already, beside another range with the same first key",
+    etcd: "may keep the old right beside the new one",
+    rstore: "replaces the old right",
+    reason:
+      "This is what etcd does for other ranges. Otherwise a grant of `read` would leave the right to write.",
+  },
+  {
+    call: "RoleGrantPermission with an unknown `permType`",
+    etcd: "succeeds, and permits nothing",
+    rstore: "`invalid auth management`",
+    reason: "The caller learns that the role has not got a right.",
+  },
+  {
     call: "UserChangePassword for a user without a password",
     etcd: "succeeds, but the user still can't log in",
     rstore: "the user logs in with the new password",

@@ -15,7 +15,7 @@ import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } 
 import type { TxnPlan } from "../apply/txn.ts";
 import { replicaErrorFromRefusal } from "../rpc/errors.ts";
 import { tracedRead } from "../rpc/traced-read.ts";
-import { changedTwice } from "../rpc/txn-changes.ts";
+import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
 import { keyMaxBytes } from "../rpc/validate-request.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
 import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
@@ -69,6 +69,8 @@ export class KvCalls {
   async txn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
     checkTxn(request, this.#parts.limits.txnMaxOperations);
     const operation = txnOperationFrom(request);
+    const tooMany = checkPutCount(operation);
+    if (tooMany) throw tooMany;
     if (changedTwice(operation) !== undefined) throw etcdError("duplicateKey");
     if (onlyReads(operation)) return this.#readingTxn(request, operation, call).catch(failReadingTxn);
     for (const step of [...operation.success, ...operation.failure]) checkPutKeys(step);

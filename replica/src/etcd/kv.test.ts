@@ -5,7 +5,7 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "@rstore/proto/etcd/rpc";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { failureOf } from "../rpc/rpc-harness.ts";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
 
@@ -167,4 +167,17 @@ describe("errors have the code and text of etcd", () => {
     const error = await failureOf(call());
     expect([error.rawMessage, error.code]).toEqual([`etcdserver: ${text}`, code]);
   });
+});
+
+it("refuses a transaction with more than 10,000 puts, however many operations the setting allows", async () => {
+  const limits = { txnMaxOperations: 999_999, requestMaxBytes: 1024 * 1024 };
+  const { kv, close } = await startEtcdHarness({ limits });
+  onTestFinished(close);
+  const success = Array.from({ length: 10_001 }, (_, at) => ({
+    request: { case: "requestPut", value: { key: bytes(`k${at}`) } } as const,
+  }));
+  const error = await failureOf(kv.txn({ success }));
+  expect(error.code).toBe(Code.ResourceExhausted);
+  expect(error.message).toContain("txn_put_max_keys (10000)");
+  expect((await kv.range({ key: END, rangeEnd: END })).count).toBe(0n);
 });

@@ -7,7 +7,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import { ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";
 import { limitExceeded } from "./errors.ts";
-import { changedTwice } from "./txn-changes.ts";
+import { changedTwice, checkPutCount } from "./txn-changes.ts";
 import { txnOperationFromRequest } from "./txn-operation.ts";
 import {
   checkConsistency,
@@ -136,7 +136,10 @@ function placed(problem: ReplicaError | undefined, path: string): ReplicaError |
 }
 
 function checkChanges(request: TxnRequest): ReplicaError | undefined {
-  const key = changedTwice(txnOperationFromRequest(request));
+  const txn = txnOperationFromRequest(request);
+  const tooMany = checkPutCount(txn);
+  if (tooMany) return tooMany;
+  const key = changedTwice(txn);
   if (key === undefined) return undefined;
   const shown = JSON.stringify(Buffer.from(key, "latin1").toString());
   return invalidField(

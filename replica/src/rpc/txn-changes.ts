@@ -1,5 +1,14 @@
 import type { TxnOperation, TxnStep } from "../apply/operation.ts";
 import type { KeyRange } from "../mvcc/types.ts";
+import type { ReplicaError } from "../runtime/replica-api.ts";
+import { limitExceeded } from "./errors.ts";
+
+/**
+ * Most keys that one transaction may put, whatever the setting `txnMaxOperations`. A transaction is stored in one batch,
+ * and a put makes up to five records (`TURN_MAX_RECORDS` in mvcc/limits.ts). A committed transaction that exceeds the
+ * storage's limit for a batch would end every member at each start.
+ */
+const TXN_PUT_MAX_KEYS = 10_000;
 
 /** A deleted range. Keys are strings with one character for each byte, so they have the same order as the bytes. */
 interface Deleted {
@@ -11,6 +20,18 @@ interface Deleted {
 interface Changes {
   readonly puts: Set<string>;
   readonly deletes: Deleted[];
+}
+
+/** Refuses a transaction if one run of it may put more keys than the store can write at once. */
+export function checkPutCount(txn: TxnOperation): ReplicaError | undefined {
+  if (mostPuts(txn) <= TXN_PUT_MAX_KEYS) return undefined;
+  return limitExceeded("txn_put_max_keys", TXN_PUT_MAX_KEYS, "put the keys in several transactions");
+}
+
+function mostPuts(step: TxnStep): number {
+  if (step.type !== "txn") return step.type === "put" ? 1 : 0;
+  const ofList = (steps: readonly TxnStep[]): number => steps.reduce((sum, one) => sum + mostPuts(one), 0);
+  return Math.max(ofList(step.success), ofList(step.failure));
 }
 
 /**

@@ -7,7 +7,7 @@ import {
   Relation,
   type TxnRequestSchema,
 } from "@rstore/proto/rstore/v1/kv";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type MemberHarness, startMemberHarness } from "./member-harness.ts";
 import { detailOf, failureOf } from "./rpc-harness.ts";
 
@@ -224,4 +224,15 @@ describe("in a cluster that may contain older replicas", () => {
     });
     expect(results.map(({ result }) => result.case)).toEqual(["put", "error", "get"]);
   });
+});
+
+it("a transaction puts at most 10,000 keys, also in nested lists, however many operations the setting allows", async () => {
+  const limits = { txnMaxOperations: 999_999, requestMaxBytes: 1024 * 1024 };
+  const { kv, close } = await startMemberHarness({ limits });
+  onTestFinished(close);
+  const puts = (prefix: string) => Array.from({ length: 5000 }, (_, at) => put(`${prefix}${at}`));
+  const most = [...puts("a"), txn({ success: puts("b"), failure: puts("c") })];
+  const error = await failureOf(kv.txn({ success: [...most, put("d")] }));
+  expect(detailOf(error)).toMatchObject({ subject: "txn_put_max_keys", limit: 10_000n });
+  expect((await kv.txn({ success: most }, { timeoutMs: 60_000 })).succeeded).toBe(true);
 });

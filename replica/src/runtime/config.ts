@@ -143,7 +143,9 @@ export const configSchema = z.object({
   batchMaxOperations: count.default(10_000).describe("most operations in one batch"),
   txnMaxOperations: count
     .default(128)
-    .describe("most operations in one list of a transaction, including the lists around it"),
+    .describe(
+      "most operations in one list of a transaction, including the lists around it; a transaction never puts more than 10,000 keys",
+    ),
   sessionTtlMs: milliseconds
     .default(600_000)
     .describe("TTL of a session that specifies none; it ends after this time without a write"),
