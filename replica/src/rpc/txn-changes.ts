@@ -1,5 +1,4 @@
 import type { TxnOperation, TxnStep } from "../apply/operation.ts";
-import type { KeyRange } from "../mvcc/types.ts";
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import { limitExceeded } from "./errors.ts";
 
@@ -19,7 +18,9 @@ interface Deleted {
 
 interface Changes {
   readonly puts: Set<string>;
-  readonly deletes: Deleted[];
+  /** Single keys are apart from ranges, so that many puts and deletes are not compared in pairs. */
+  readonly deletedKeys: Set<string>;
+  readonly deletedRanges: Deleted[];
 }
 
 /** Refuses a transaction if one run of it may put more keys than the store can write at once. */
@@ -55,37 +56,46 @@ function changesOf({ success, failure }: TxnOperation, conflict: Conflict): Chan
 }
 
 function changesOfList(steps: readonly TxnStep[], conflict: Conflict): Changes {
-  const all: Changes = { puts: new Set(), deletes: [] };
+  const all = noChanges();
   for (const step of steps) {
     if (conflict.key !== undefined) break;
-    if (step.type === "put") meet(all, { puts: new Set([textOf(step.key)]), deletes: [] }, conflict);
-    else if (step.type === "delete") meet(all, { puts: new Set(), deletes: [deletedBy(step)] }, conflict);
-    else if (step.type === "txn") meet(all, changesOf(step, conflict), conflict);
+    meet(all, step.type === "txn" ? changesOf(step, conflict) : changesOfStep(step), conflict);
   }
   return all;
+}
+
+function changesOfStep(step: TxnStep): Changes {
+  const changes = noChanges();
+  if (step.type === "put") changes.puts.add(textOf(step.key));
+  if (step.type !== "delete") return changes;
+  const { end } = step;
+  const start = textOf(step.start);
+  if (end === undefined) changes.deletedKeys.add(start);
+  else changes.deletedRanges.push({ start, end: end.length === 0 ? undefined : textOf(end) });
+  return changes;
+}
+
+function noChanges(): Changes {
+  return { puts: new Set(), deletedKeys: new Set(), deletedRanges: [] };
 }
 
 /** Both lists of changes are applied, so they must not conflict. */
 function meet(all: Changes, next: Changes, conflict: Conflict): void {
   for (const key of next.puts) if (all.puts.has(key) || isDeleted(key, all)) conflict.key = key;
-  if (next.deletes.length > 0) for (const key of all.puts) if (isDeleted(key, next)) conflict.key = key;
+  for (const key of next.deletedKeys) if (all.puts.has(key)) conflict.key = key;
+  if (next.deletedRanges.length > 0) for (const key of all.puts) if (isDeleted(key, next)) conflict.key = key;
   add(all, next);
 }
 
 function add(all: Changes, next: Changes): void {
   for (const key of next.puts) all.puts.add(key);
-  all.deletes.push(...next.deletes);
+  for (const key of next.deletedKeys) all.deletedKeys.add(key);
+  for (const range of next.deletedRanges) all.deletedRanges.push(range);
 }
 
-function isDeleted(key: string, { deletes }: Changes): boolean {
-  return deletes.some(({ start, end }) => key >= start && (end === undefined || key < end));
-}
-
-function deletedBy(range: KeyRange): Deleted {
-  const start = textOf(range.start);
-  const { end } = range;
-  if (end === undefined) return { start, end: `${start}\0` };
-  return { start, end: end.length === 0 ? undefined : textOf(end) };
+function isDeleted(key: string, { deletedKeys, deletedRanges }: Changes): boolean {
+  if (deletedKeys.has(key)) return true;
+  return deletedRanges.some(({ start, end }) => key >= start && (end === undefined || key < end));
 }
 
 function textOf(key: Uint8Array): string {
