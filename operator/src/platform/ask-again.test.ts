@@ -23,6 +23,8 @@ interface Now {
   readonly answers?: boolean;
   /** The replica in slot 1 is another member. */
   readonly stranger?: boolean;
+  /** Each member has the name of the other one's slot. */
+  readonly swapped?: boolean;
 }
 
 const memberIn = (slot: number) => ({
@@ -42,6 +44,7 @@ async function contextAt(now: Now, deleting = false, hadMajority = true): Promis
     active = false,
     answers = false,
     stranger = false,
+    swapped = false,
   } = now;
   const leaderId = followsSilentLeader ? 12n : 10n;
   const leader = await FakeReplicaServer.start({
@@ -53,10 +56,13 @@ async function contextAt(now: Now, deleting = false, hadMajority = true): Promis
       joint,
       committed,
       members: [
-        { id: 10n, name: "store-0" },
-        { id: 11n, name: "store-1" },
+        { id: 10n, name: swapped ? "store-1" : "store-0" },
+        { id: 11n, name: swapped ? "store-0" : "store-1" },
       ],
-      progress: [{ memberId: 11n, active }],
+      progress: [
+        { memberId: 10n, active: true },
+        { memberId: 11n, active },
+      ],
     }),
   });
   servers.push(leader);
@@ -70,8 +76,14 @@ async function contextAt(now: Now, deleting = false, hadMajority = true): Promis
   }
   const slots = [{ says: "member a" }, { says: "silent 900" }];
   const configuration = { voters: "a b", dead: "b", index: 10 };
+  const input = inputFromScenario({ deleting, slots, ...(hadMajority && { configuration }) });
+  // The scenario's `b` is the member that the replicas report as 11.
+  const members = input.configuration?.members.map((member) => ({
+    ...member,
+    id: member.id.padStart(16, "0"),
+  }));
   return {
-    input: inputFromScenario({ deleting, slots, ...(hadMajority && { configuration }) }),
+    input: members === undefined ? input : { ...input, configuration: { ...input.configuration!, members } },
     addresses,
     removed: new Map(),
     handovers: [],
@@ -86,6 +98,12 @@ describe("the replicas are asked again before a volume is deleted (E1)", () => {
 
   it("allows the deletion when another replica has the address now", async () => {
     await expect(askAgain(1, await contextAt({ answers: true, stranger: true }))).resolves.toBeUndefined();
+  });
+
+  it("checks the member whose volume is in the slot, not the one that has the slot's name", async () => {
+    await expect(askAgain(1, await contextAt({ swapped: true }))).resolves.toBeUndefined();
+    const heard = await contextAt({ swapped: true, active: true });
+    await expect(askAgain(1, heard)).rejects.toThrow("the leader heard of store-1");
   });
 
   it.each<[what: string, now: Now, why: RegExp]>([

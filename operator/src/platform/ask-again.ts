@@ -1,6 +1,7 @@
 import { type ObservedReplica, observeConfiguration, observeReplica } from "../member/observe-members.ts";
 import type { ReplicaAddress } from "../member/replica-client.ts";
 import type { Configuration } from "../plan/observation.ts";
+import { membersAt, viewFromInput } from "../plan/view.ts";
 import type { ReplicasContext } from "./act-on-replicas.ts";
 import { StepOutdatedError } from "./step-outdated-error.ts";
 
@@ -23,21 +24,23 @@ export async function askAgain(slot: number, context: ReplicasContext): Promise<
   );
   const planned = input.configuration;
   const now = await observeConfiguration([...asked.values()], () => undefined);
-  if (planned !== undefined) assertUnchanged(planned, now, memberIn(slot).name);
+  if (planned !== undefined) assertUnchanged(planned, now);
   else if (now !== undefined) throw new StepOutdatedError("before the deletion, a majority answered again");
+  // Not by name: a member keeps its name when its volume comes back in another slot.
+  const owners = membersAt(viewFromInput(input), slot).map(({ id }) => id);
+  if (now?.members.some(({ id, active }) => active && owners.includes(id)))
+    throw new StepOutdatedError(`before the deletion, the leader heard of ${memberIn(slot).name} again`);
   const report = input.slots.find(({ index }) => index === slot)?.report;
   const wasSilent = report === undefined || report.kind === "silent" || report.kind === "damaged";
   if (wasSilent && asked.get(slot)?.answer !== undefined)
     throw new StepOutdatedError(`before the deletion, the replica in slot ${slot} answered again`);
 }
 
-function assertUnchanged(planned: Configuration, now: Configuration | undefined, name: string): void {
+function assertUnchanged(planned: Configuration, now: Configuration | undefined): void {
   if (now === undefined)
     throw new StepOutdatedError("before the deletion, no member answered with a majority");
   if (now.isLeaderSilent === true)
     throw new StepOutdatedError("before the deletion, the leader did not answer");
   if (now.index !== planned.index || now.joint || !now.committed)
     throw new StepOutdatedError("before the deletion, the configuration changed");
-  if (now.members.some((member) => member.name === name && member.active))
-    throw new StepOutdatedError(`before the deletion, the leader heard of ${name} again`);
 }
