@@ -1,5 +1,5 @@
 import { type Duplex, duplexPair } from "node:stream";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { noiseOf, RandomCaller, type RandomRequest } from "../../testing/random-caller.ts";
 import { SeededRandom } from "../../testing/seeded-random.ts";
 import { frameTypes } from "./frames.ts";
@@ -136,7 +136,8 @@ async function converse(seed: number): Promise<void> {
     caller.finish();
     return [caller.problems, errors, isOver()];
   };
-  await expect.poll(goOn, { interval: 1, timeout: timeoutMs }).toEqual([[], [], true]);
+  // expect.poll would keep the conversation in memory until the test ends.
+  await vi.waitFor(() => expect(goOn()).toEqual([[], [], true]), { interval: 1, timeout: timeoutMs });
   expect([...heard.keys()]).toEqual([...caller.requests.keys()]);
   for (const request of caller.requests.values()) {
     expectWhole(request, heard.get(request.id)!, caller.caller.body(request.id));
