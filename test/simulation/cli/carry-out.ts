@@ -3,7 +3,7 @@ import { formatPlan, readPlan } from "../plan/plan-file.ts";
 import type { RunPlan } from "../plan/types.ts";
 import { type Job, type JobRunner, nameOf, type Outcome } from "./job.ts";
 import { coverageTable, failureReport, jsonReport, type KeptPlan } from "./report.ts";
-import { isSingle, type Request, type Source, UsageError } from "./request.ts";
+import { isSingle, type Request, type Source, seedCount, UsageError } from "./request.ts";
 import { planOf, runJob } from "./run-job.ts";
 import { firstSeedOf, seedsOf } from "./seed-range.ts";
 import { type Failure, runSession, type SessionResult } from "./session.ts";
@@ -41,10 +41,26 @@ export async function carryOut(request: Request, surroundings: Surroundings): Pr
   try {
     const result = await runAll(request, surroundings, { runner, jobs: chain(regressions, fresh) });
     const holds = await report(request, surroundings, { runner, result });
+    if (result.failures.length === 0) {
+      say(leftOut(result.tally.runs, regressions.length, seedCount(request.source)));
+    }
     return holds;
   } finally {
     runner.close();
   }
+}
+
+/** A line about the runs that the time limit prevented, or nothing. Saved plans run first. */
+function leftOut(runs: number, plans: number, seeds: number): string {
+  const plansLeft = plans - runs;
+  const seedsLeft = Math.min(seeds, plans + seeds - runs);
+  const parts = [
+    ...(plansLeft > 0 ? [`${plansLeft} of ${plans} saved plans`] : []),
+    ...(seedsLeft > 0 ? [`${seedsLeft} of ${seeds} seeds`] : []),
+  ];
+  return parts.length === 0
+    ? ""
+    : `TIME IS UP: ${parts.join(" and ")} were not run; --minutes gives more time\n`;
 }
 
 function planJob(path: string): Job {

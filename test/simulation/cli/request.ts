@@ -87,6 +87,12 @@ export function requestOf(flags: Flags): Request {
   };
 }
 
+/** How many seeds were asked for. Zero if only the time limits them. */
+export function seedCount(source: Source | undefined): number {
+  if (source?.kind === "seeds") return source.range.last - source.range.first + 1;
+  return source?.kind === "fresh" && source.count !== freshCount ? source.count : 0;
+}
+
 export class UsageError extends Error {}
 
 /** Whether there is only one run, which then runs in this process. */

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { drawPlan } from "../plan/draw-plan.ts";
 import { formatPlan } from "../plan/plan-file.ts";
 import type { Plan, RunPlan, RunResult } from "../plan/types.ts";
@@ -252,4 +252,23 @@ test("regressions are the saved plans, which run before fresh seeds", async () =
   expect(only.seeds).toEqual([77]);
   const both = await sim("--seeds 1..2 --regressions --workers 1", { regressions: [path] });
   expect(both.seeds).toEqual([77, 1, 2]);
+});
+
+test("says how many of the requested runs were left out when the time is up", async () => {
+  const path = join(mkdtempSync(join(tmpdir(), "rstore-sim-")), "kept.json");
+  writeFileSync(path, formatPlan(drawPlan(1)));
+  const regressions = [path, path];
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const runPlan: RunPlan = (plan) => {
+    vi.advanceTimersByTime(60_000);
+    return resultOf(plan);
+  };
+  const outOf = async (args: string) => (await sim(`${args} --workers 1`, { runPlan, regressions })).out;
+  expect(await outOf("--ci --minutes 1")).toContain(
+    "TIME IS UP: 1 of 2 saved plans and 60 of 60 seeds were not run",
+  );
+  expect(await outOf("--seeds 1..5 --minutes 2")).toContain("TIME IS UP: 3 of 5 seeds were not run");
+  expect(await outOf("--seeds 1..2 --minutes 2")).not.toContain("TIME IS UP");
+  expect(await outOf("--fresh --regressions --minutes 3")).not.toContain("TIME IS UP");
 });
