@@ -66,6 +66,7 @@ it("many leases are renewed together, and the response reports ended leases", as
   expect(ttlMs).toEqual([60_000n, 0n, 60_000n, 60_000n]);
   // One entry, and at most one for a lease of another test that ended meanwhile.
   expect(harness.member.machine.appliedIndex - before).toBeLessThan(3n);
+  for (const lease of ids) await harness.lease.revoke({ lease });
 });
 
 it("a renewed lease outlives its first TTL, and then ends with its keys", async () => {
