@@ -58,3 +58,16 @@ test("other keys and other locks below the name of a lock are not reported as it
     stderr: expect.stringContaining("did not get the lock job"),
   });
 });
+
+test("a signal ends the read that looks for the holder after a wait", async () => {
+  const { lock } = await replicaWith({
+    lease: silentLeases,
+    kv: {
+      range: () => {
+        process.emit("SIGINT", "SIGINT");
+        return new Promise<never>(() => {});
+      },
+    },
+  });
+  expect(await lock("1ms")).toMatchObject({ code: 130 });
+});

@@ -58,17 +58,27 @@ class Holder {
   }
 
   async run(client: Client): Promise<number> {
+    try {
+      return await this.#takeTurn(client);
+    } catch (error) {
+      if (error instanceof CliError || this.#endedBy === undefined) throw error;
+      throw new CliError(codeOfSignal(this.#endedBy));
+    }
+  }
+
+  async #takeTurn(client: Client): Promise<number> {
     const { what, name, value, ttlMs, waitMs } = this.#options;
+    const { signal } = this.#ending;
     const task = (turn: Turn) => this.#use(client, turn);
-    const options = { ttlMs, signal: this.#ending.signal, ...(waitMs !== undefined && { waitMs }) };
+    const options = { ttlMs, signal, ...(waitMs !== undefined && { waitMs }) };
     try {
       return await takeTurn(client, { name, value }, task, options);
     } catch (error) {
-      if (error instanceof CliError) throw error;
-      if (this.#endedBy !== undefined) throw new CliError(codeOfSignal(this.#endedBy));
       if (!(error instanceof RstoreError && error.facts.subject === "waitMs")) throw error;
+      signal.throwIfAborted();
       // Without a wait, the error means that another client was first in the line.
-      const why = waitMs === 0 || (await isHeld(client, name)) ? "another process holds" : "did not get";
+      const hasHolder = waitMs === 0 || (await isHeld(client, name, signal));
+      const why = hasHolder ? "another process holds" : "did not get";
       const message = `${why} the ${what} ${name}: stopped waiting after ${waitMs! / 1_000} s`;
       throw new CliError(exitCodes.notApplied, message, { cause: error });
     }
@@ -135,8 +145,8 @@ class Holder {
 }
 
 /** Whether any client is in the line. Throws if the cluster is unreachable, which may be why a turn did not come. */
-async function isHeld(client: Client, name: string): Promise<boolean> {
-  for await (const { keyValues } of client.prefix(linePrefix(name)).rangePages({ keysOnly: true })) {
+async function isHeld(client: Client, name: string, signal: AbortSignal): Promise<boolean> {
+  for await (const { keyValues } of client.prefix(linePrefix(name)).rangePages({ keysOnly: true, signal })) {
     if (keyValues.some(({ key, lease }) => isOfLine(textFrom(key), lease))) return true;
   }
   return false;
