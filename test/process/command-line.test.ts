@@ -158,7 +158,7 @@ describe("the command line with real replicas", () => {
     expect(await rstore(["range", "--prefix", "locks/", "--count"])).toBe("0\n");
   });
 
-  it("a command and its child processes are ended when the lock is lost", async () => {
+  it("when the lock is lost, a command and its child processes get time to end, and are then killed", async () => {
     // The inner shell ignores SIGTERM.
     const inner = `trap "" TERM; echo "inner $$"; while :; do sleep 1; done`;
     const script = `sh -c '${inner}' & echo "$RSTORE_LOCK_KEY"; wait`;
@@ -172,6 +172,9 @@ describe("the command line with real replicas", () => {
     expect(await holder.code).toBe(7);
     // The renewal of the lease, or the check of the key, notices it first.
     expect(holder.stderr).toMatch(new RegExp(`lost the lock locks/b: .*${lease}.* has ended`));
+    // The outer shell has ended at SIGTERM, and the inner one was not killed with it.
+    if (process.platform === "linux")
+      expect(holder.stderr).toMatch(new RegExp(`waiting for processes that sh has started: .*${innerPid}`));
     await eventually("the inner shell has ended", () => !isAlive(innerPid));
   });
 
