@@ -79,6 +79,7 @@ export async function createActWorld(input: PlanInput, assertMayAct = () => {}):
     addresses: new Map(),
     removed: new Map(),
     handovers: [],
+    membersAt: () => [],
     memberIn: () => ({ name: "", peerUrl: "", clientUrl: "" }),
     wanted: { template, hash },
     operator: { namespace: "system", podLabels: {} },

@@ -1,5 +1,6 @@
 import type { ResolvedImage } from "../api/v1alpha1/types.ts";
 import { drawClusterId } from "../member/member-id.ts";
+import { membersAt, viewFromInput } from "../plan/view.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { keepBackup } from "../platform/kubernetes/backup/keep-backup.ts";
 import { withRestore } from "../platform/kubernetes/backup/restore-container.ts";
@@ -137,6 +138,7 @@ export async function observeStore(
     removed,
     handovers,
     memberIn: (slot) => memberIn(store, slot),
+    membersAt: (slot) => membersAt(viewFromInput(input), slot),
     assertMayAct,
     event: (event) => events.record(objectOf(resource), { ...event, action: event.reason }),
     removeFinalizer: () => removeFinalizer(client, store, resource),

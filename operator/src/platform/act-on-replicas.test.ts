@@ -23,6 +23,7 @@ async function contextWith(replica: FakeReplica): Promise<ReplicasContext> {
     addresses: new Map([[0, server.address]]),
     removed: new Map(),
     handovers: [],
+    membersAt: () => [],
     memberIn: (slot) => ({ name: `store-${slot}`, peerUrl: `http://p${slot}`, clientUrl: `http://c${slot}` }),
   };
 }

@@ -2,7 +2,7 @@ import type { MemberId } from "../api/v1alpha1/types.ts";
 import { idToWire } from "../member/member-id.ts";
 import { type ReplicaAddress, ReplicaClient, type TargetMember } from "../member/replica-client.ts";
 import { isRemovedRefusal } from "../member/replica-error.ts";
-import type { Handover, PlanInput } from "../plan/observation.ts";
+import type { ConfiguredMember, Handover, PlanInput } from "../plan/observation.ts";
 import type { ChangeMembership, Step } from "../plan/step.ts";
 import { StepOutdatedError } from "./step-outdated-error.ts";
 
@@ -27,6 +27,8 @@ export interface ReplicasContext {
   readonly handovers: Handover[];
   /** Name and URLs of the replica in a slot. */
   readonly memberIn: (slot: number) => Pick<TargetMember, "name" | "peerUrl" | "clientUrl">;
+  /** The members whose disk the plan has seen in a slot. */
+  readonly membersAt: (slot: number) => readonly ConfiguredMember[];
 }
 
 /**

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { FakeReplicaServer } from "../../testing/fake-replica-server.ts";
 import { inputFromScenario } from "../../testing/scenario.ts";
+import { membersAt, viewFromInput } from "../plan/view.ts";
 import type { ReplicasContext } from "./act-on-replicas.ts";
 import { askAgain } from "./ask-again.ts";
 
@@ -76,18 +77,23 @@ async function contextAt(now: Now, deleting = false, hadMajority = true): Promis
   }
   const slots = [{ says: "member a" }, { says: "silent 900" }];
   const configuration = { voters: "a b", dead: "b", index: 10 };
-  const input = inputFromScenario({ deleting, slots, ...(hadMajority && { configuration }) });
+  const scenario = inputFromScenario({ deleting, slots, ...(hadMajority && { configuration }) });
   // The scenario's `b` is the member that the replicas report as 11.
-  const members = input.configuration?.members.map((member) => ({
+  const members = scenario.configuration?.members.map((member) => ({
     ...member,
     id: member.id.padStart(16, "0"),
   }));
+  const input =
+    members === undefined
+      ? scenario
+      : { ...scenario, configuration: { ...scenario.configuration!, members } };
   return {
-    input: members === undefined ? input : { ...input, configuration: { ...input.configuration!, members } },
+    input,
     addresses,
     removed: new Map(),
     handovers: [],
     memberIn,
+    membersAt: (slot) => membersAt(viewFromInput(input), slot),
   };
 }
 

@@ -1,7 +1,6 @@
 import { type ObservedReplica, observeConfiguration, observeReplica } from "../member/observe-members.ts";
 import type { ReplicaAddress } from "../member/replica-client.ts";
 import type { Configuration } from "../plan/observation.ts";
-import { membersAt, viewFromInput } from "../plan/view.ts";
 import type { ReplicasContext } from "./act-on-replicas.ts";
 import { StepOutdatedError } from "./step-outdated-error.ts";
 
@@ -27,7 +26,7 @@ export async function askAgain(slot: number, context: ReplicasContext): Promise<
   if (planned !== undefined) assertUnchanged(planned, now);
   else if (now !== undefined) throw new StepOutdatedError("before the deletion, a majority answered again");
   // Not by name: a member keeps its name when its volume comes back in another slot.
-  const owners = membersAt(viewFromInput(input), slot).map(({ id }) => id);
+  const owners = context.membersAt(slot).map(({ id }) => id);
   if (now?.members.some(({ id, active }) => active && owners.includes(id)))
     throw new StepOutdatedError(`before the deletion, the leader heard of ${memberIn(slot).name} again`);
   const report = input.slots.find(({ index }) => index === slot)?.report;

@@ -42,6 +42,7 @@ function contextWith(readiness: readonly boolean[]) {
     wanted: { flags: [], hash: "abc" },
     removed: new Map(),
     handovers: [],
+    membersAt: () => [],
     memberIn: (index) => ({ name: `local-${index}`, peerUrl: "", clientUrl: "" }),
     writeStatus: (change) => written.push(change),
   };

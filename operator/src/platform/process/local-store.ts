@@ -6,6 +6,7 @@ import { ReplicaCallError } from "../../member/replica-error.ts";
 import type { Handover, PlanInput } from "../../plan/observation.ts";
 import { type Plan, plan } from "../../plan/plan.ts";
 import type { Step } from "../../plan/step.ts";
+import { membersAt, viewFromInput } from "../../plan/view.ts";
 import { notObservedStatus } from "../../status/not-observed.ts";
 import { statusFrom } from "../../status/status.ts";
 import type { Outages } from "../outages.ts";
@@ -222,6 +223,7 @@ export class LocalStore {
         const { name, peerUrl, clientUrl } = this.#replicas.address(slot);
         return { name, peerUrl, clientUrl };
       },
+      membersAt: (slot) => membersAt(viewFromInput(input), slot),
       writeStatus: (change) => this.#writeStatus(change),
     };
     for (const step of steps) {
