@@ -88,6 +88,23 @@ describe("Batch", () => {
     expect(sizes()).toHaveLength(5);
   });
 
+  it("sends at most 10,000 writes in one call, however many operations the setting allows", async () => {
+    calls = new KvCalls(api, { ...testLimits, batchMaxOperations: 999_999 });
+    const operations = Array.from({ length: 10_001 }, (_, at) => put(`${at}`));
+    expect(new Set(cases(await run(operations)))).toEqual(new Set(["put"]));
+    expect(api.calls.map((call) => "size" in call && call.size)).toEqual([10_000, 1]);
+  });
+
+  it("returns one value that is larger than the limit for a response", async () => {
+    calls = new KvCalls(api, { ...testLimits, responseMaxBytes: 1000 });
+    const large = Buffer.alloc(2000, "x");
+    await run([put("a", large), put("b", large)]);
+    expect(cases(await run([get("a"), get("b")]))).toEqual(["get", "error"]);
+    expect((await run([range()])).results[0]?.result.value).toMatchObject({ more: true, count: 1n });
+    const replace = { case: "put" as const, value: { key: Buffer.from("a"), previous: true } };
+    expect(cases(await run([{ operation: replace }]))).toEqual(["put"]);
+  });
+
   it("reads while its writes are in progress", async () => {
     let release = (): void => {};
     const held = new Promise<void>((resolve) => {

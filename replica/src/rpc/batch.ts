@@ -78,8 +78,14 @@ interface ReadContext {
 type SetResult = (index: number, result: Result) => void;
 
 /**
- * Sends all writes in one call, unless many of them return previous values, and waits once for each kind of read. Writes and reads run concurrently. An error of
- * one operation is the result of that operation.
+ * Most writes of a batch in one entry, whatever the setting `batchMaxOperations`. Before cluster version 3 an entry is
+ * stored at once. One that exceeds the storage's limit for this would end every member at each start.
+ */
+const PART_MAX_WRITES = 10_000;
+
+/**
+ * Sends all writes in one call, unless they are very many or many of them return previous values, and waits once for each
+ * kind of read. Writes and reads run concurrently. An error of one operation is the result of that operation.
  */
 export async function runBatch(
   { api, limits, writes: calls }: BatchParts,
@@ -158,7 +164,7 @@ async function writeAll(
   let left = writes;
   try {
     while (left.length > 0) {
-      const operations = left.map(({ operation }) => operation);
+      const operations = left.slice(0, PART_MAX_WRITES).map(({ operation }) => operation);
       const count = countForOneEntry(operations);
       const outcomes = await calls.all(operations.slice(0, count), { ...call, forward: true });
       setWriteResults(left.slice(0, count), outcomes, budget, setResult);

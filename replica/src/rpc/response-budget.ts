@@ -11,10 +11,14 @@ export class ResponseBudget {
     this.#leftBytes = maxBytes;
   }
 
-  /** Subtracts the bytes. Returns false, and subtracts nothing, if they don't fit. */
+  /**
+   * Subtracts the bytes. Returns false, and subtracts nothing, if they don't fit. The first part of a response always fits:
+   * otherwise a value above the limit could be written but not read.
+   */
   take(bytes: number): boolean {
-    if (bytes > this.#leftBytes) return false;
-    this.#leftBytes -= bytes;
+    const isFirst = this.#leftBytes === this.#maxBytes;
+    if (bytes > this.#leftBytes && !isFirst) return false;
+    this.#leftBytes = Math.max(0, this.#leftBytes - bytes);
     return true;
   }
 

@@ -139,7 +139,9 @@ export const configSchema = z.object({
     ),
 
   requestMaxBytes: bytes.default(1536 * KIB).describe("most bytes of one request"),
-  responseMaxBytes: bytes.default(4 * MIB).describe("the response of a range read ends at this size"),
+  responseMaxBytes: bytes
+    .default(4 * MIB)
+    .describe("the response of a range read ends at this size; a larger value is returned alone"),
   batchMaxOperations: count.default(10_000).describe("most operations in one batch"),
   txnMaxOperations: count
     .default(128)
