@@ -218,7 +218,7 @@ export class Applier {
     if (this.#isProgressSaved) {
       const { index, results, deleted } = loadUnfinished(this.store.overlay)!;
       assert(index === entry.index, "the next entry to apply is the unfinished one");
-      progress.results.push(...results);
+      for (const result of results) progress.results.push(result);
       if (deleted > 0) this.operations.resume(deleted);
     } else {
       this.#compareHash(entry.index, stateHash);

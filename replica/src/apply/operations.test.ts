@@ -623,6 +623,17 @@ describe("an entry of any operations", () => {
     expect(Math.max(...sizes)).toBeLessThan(200_000);
     expect(sizes.length).toBeGreaterThan(1);
   });
+
+  test("continues after a restart, however many of its operations are finished", () => {
+    const member = new TestMember();
+    manyKeys(member, DELETE_STEP_MAX_KEYS + 1);
+    const finished = Array.from({ length: 200_000 }, () => remove("absent"));
+    const entry = member.propose([...finished, remove("k", "l")]);
+    expect(member.applier.applyStep(entry)).toBeUndefined();
+    member.flush();
+    member.restart();
+    expect(member.keys).toEqual([]);
+  });
 });
 
 test("members agree on a read of old revisions, whatever they have removed of a compacted history", () => {
