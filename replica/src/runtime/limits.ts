@@ -77,6 +77,11 @@ export const limits = {
   flushDiskShare: 1 / 8,
   /** Target size of a proposed entry, which many small writes share. */
   entryTargetBytes: 512 * 1024,
+  /**
+   * Most bytes of an entry, whatever the settings. With the fields of its message it must fit into a frame of 64 MiB, the
+   * most that a member of any version accepts. A larger entry would never be replicated, and would block all later ones.
+   */
+  entryMaxBytes: 64 * 1024 * 1024 - 256,
   /** Most operations in one entry. */
   entryMaxOperations: 4096,
   /** Most bytes of writes that wait to be proposed. */

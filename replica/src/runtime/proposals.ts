@@ -10,6 +10,7 @@ import {
   canBeResent,
   cutOffError,
   type QueuedWrite,
+  tooLargeError,
   unknownOutcomeError,
   type WriteQueue,
 } from "./write-queue.ts";
@@ -178,13 +179,6 @@ export class Proposals {
     }
     this.#proposed.clear();
   }
-}
-
-function tooLargeError(limit: number): ReplicaError {
-  return new ReplicaError("too-large", `the writes of one call take more than ${limit} bytes: split them`, {
-    outcome: "not-applied",
-    detail: { subject: "proposalMaxBytes", limit },
-  });
 }
 
 function replacedError(): ReplicaError {

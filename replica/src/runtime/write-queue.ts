@@ -1,4 +1,4 @@
-import { commandMaxKeys } from "../apply/command.ts";
+import { BATCH_OVERHEAD_BYTES, commandMaxKeys } from "../apply/command.ts";
 import type { WriteOperation, WriteRefusal } from "../apply/operation.ts";
 import { operationSizeBytes } from "../apply/operation-codec.ts";
 import { ENTRY_DELETE_MAX_KEYS } from "../mvcc/limits.ts";
@@ -82,7 +82,8 @@ export class WriteQueue {
       maxKeys += commandMaxKeys(operation);
       previousValues += maxPreviousValues(operation);
     }
-    const limit = this.#limits.proposalQueueMaxBytes;
+    const { entryMaxBytes, proposalQueueMaxBytes: limit } = this.#limits;
+    if (sizeBytes + BATCH_OVERHEAD_BYTES > entryMaxBytes) return Promise.reject(tooLargeError(entryMaxBytes));
     if (this.#waitingBytes + sizeBytes > limit) return Promise.reject(queueFullError(limit));
     this.#waitingBytes += sizeBytes;
     this.#unanswered += 1;
@@ -205,6 +206,13 @@ export class WriteQueue {
     this.#unanswered -= 1;
     for (const trace of write.traces) trace.ended(problem);
   }
+}
+
+export function tooLargeError(limit: number): ReplicaError {
+  return new ReplicaError("too-large", `the writes of one call take more than ${limit} bytes: split them`, {
+    outcome: "not-applied",
+    detail: { subject: "proposalMaxBytes", limit },
+  });
 }
 
 function queueFullError(limit: number): ReplicaError {

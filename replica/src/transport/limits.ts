@@ -51,7 +51,7 @@ const defaultPeerLimits: PeerLimits = {
   bulkQueueMaxBytes: 64 * MiB,
   writeAheadMaxBytes: 1 * MiB,
   forwardMaxInflight: 1024,
-  forwardMaxBytes: 16 * MiB,
+  forwardMaxBytes: 64 * MiB,
   forwardResultMaxBytes: 80 * MiB,
   connectionsMax: 512,
   snapshotsMax: 8,
