@@ -20,7 +20,8 @@ import type { StreamedAnswer } from "./transport.ts";
  */
 const headBytes = 5;
 const flags = { compressed: 1, end: 2 };
-const messageMaxBytes = 64 * 1024 * 1024;
+/** An event may have a value and a previous value of 64 MiB each, and a message may have 1 MiB of other events. */
+const messageMaxBytes = 130 * 1024 * 1024;
 const errorMaxBytes = 1024 * 1024;
 
 /** The messages of a server stream. Throws an AttemptError if the stream fails. */
