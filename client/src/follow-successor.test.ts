@@ -43,7 +43,7 @@ async function cutOffLeader(successor: "itself" | "the other") {
         write: true,
         timeoutMs: 600_000,
         pick: () => endpoints.at(proxy.url),
-        // The other member would take the first write if it connected faster.
+        // Without this, the client sends the first write to the member that accepts a connection first.
         only: true,
         header: ({ header }) => header,
       },

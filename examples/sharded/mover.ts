@@ -35,7 +35,7 @@ export class Mover {
   /** One round: tries to move each shard that is not in its store. */
   async settleAll(): Promise<void> {
     const failures: unknown[] = [];
-    // In any order, so that two gateways rarely move the same shard.
+    // The shards are shuffled, so that two gateways rarely move the same shard at once.
     const waiting = [...shards].sort(() => Math.random() - 0.5).values();
     const work = async () => {
       for (const shard of waiting) {
@@ -69,7 +69,7 @@ export class Mover {
       return true;
     });
     if (!isAccepted) {
-      // Another gateway was faster.
+      // A changed entry in the map means that another gateway has begun to move the shard.
       if (await this.#map.hasChanged(shard, before)) return undefined;
       throw new Error(`${store} refuses shards: it belongs to another map, or has two addresses in the list`);
     }

@@ -97,7 +97,7 @@ describe("references in the documents", () => {
   it("every relative link and anchor resolves", () => expectNone(checkLinks(documents, exists)));
   it("every path in backticks exists", () => expectNone(checkNamedPaths(documents, exists)));
   it("ARCHITECTURE.md has a line for each folder of proto, replica and operator", () => {
-    // A folder of another branch stays behind if it has an ignored file, such as .DS_Store.
+    // After a change of branch, Git leaves a folder behind if it contains an ignored file, such as .DS_Store.
     const hasSources = (room: string) =>
       readdirSync(join(repositoryRoot, room), { recursive: true, encoding: "utf8" }).some((name) =>
         name.endsWith(".ts"),

@@ -105,7 +105,7 @@ export class LeaderElection {
       if (!isKubeError(error, "conflict")) log(`leader election: ${(error as Error).message}`);
     }
     if (this.#stopped) return;
-    // A leader counts the pause from the request: after a timeout it needs the rest of its deadline for the next calls.
+    // For a leader, the pause begins with the request. So a renewal that has timed out is retried at once.
     const pauseMs = this.#leads ? Math.max(0, askedMs + retryMs - clock.nowMs()) : retryMs;
     this.#cancel = clock.after(pauseMs, () => {
       this.#attempt = this.#try();

@@ -79,7 +79,7 @@ type SetResult = (index: number, result: Result) => void;
 
 /**
  * Most writes of a batch in one entry, whatever the setting `batchMaxOperations`. Before cluster version 3 an entry is
- * stored at once. One that exceeds the storage's limit for this would end every member at each start.
+ * stored in one commit. An entry that is too large for a commit would crash every member, and again at each restart.
  */
 const PART_MAX_WRITES = 10_000;
 

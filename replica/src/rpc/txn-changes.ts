@@ -5,7 +5,7 @@ import { limitExceeded } from "./errors.ts";
 /**
  * Most keys that one transaction may put, whatever the setting `txnMaxOperations`. A transaction is stored in one batch,
  * and a put makes up to five records (`TURN_MAX_RECORDS` in mvcc/limits.ts). A committed transaction that exceeds the
- * storage's limit for a batch would end every member at each start.
+ * storage's limit for a batch would crash every member, and again at each restart.
  */
 const TXN_PUT_MAX_KEYS = 10_000;
 
@@ -18,7 +18,7 @@ interface Deleted {
 
 interface Changes {
   readonly puts: Set<string>;
-  /** Single keys are apart from ranges, so that many puts and deletes are not compared in pairs. */
+  /** Deletes of single keys are in a set, so that a put needs one lookup for all of them. */
   readonly deletedKeys: Set<string>;
   readonly deletedRanges: Deleted[];
 }

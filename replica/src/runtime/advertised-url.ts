@@ -9,8 +9,8 @@ export function unreachableBy(advertised: string): "nowhere" | "local" | undefin
 }
 
 /**
- * The loopback address that the name of a machine resolves to, as by the line for 127.0.1.1 in Debian's /etc/hosts.
- * Undefined if the host has another address, or says itself that it is loopback.
+ * Returns the address of a host name that resolves to loopback. On Debian, the machine's own name resolves to 127.0.1.1.
+ * Undefined if the address is not loopback, or if the host is `localhost` or a loopback address itself.
  */
 export async function loopbackBehind(
   host: string,

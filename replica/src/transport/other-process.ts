@@ -3,7 +3,10 @@ import type { InboundParts } from "./inbound-stream.ts";
 import type { ProcessLink } from "./peer-links.ts";
 import type { PeerHello, PeerRefusal } from "./types.ts";
 
-/** A pause of this process ends only one step of the wait. One timer would fire before an arrived answer is read. */
+/**
+ * The wait for the other process has several steps, and a pause of this process uses up only one. After a pause, a single
+ * timer would fire before Node.js reads an answer that has arrived.
+ */
 const WAIT_STEPS = 4;
 
 /**

@@ -45,7 +45,7 @@ export interface OutgoingStreamOptions {
   readonly ended: (wasOpen: boolean) => void;
   /** Whether forwarded calls on the same connection wait for their responses. */
   readonly hasCalls: () => boolean;
-  /** Whether many failed attempts in a row are worth a warning. */
+  /** Whether to log `peer.unreachable` after many failed attempts to connect. */
   readonly warnsOfOutage: () => boolean;
 }
 

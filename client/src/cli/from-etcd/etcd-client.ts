@@ -159,7 +159,7 @@ export class EtcdClient {
     if (code === Code.OutOfRange && rawMessage.includes("compacted")) throw new CompactedError(rawMessage);
     if (code === Code.ResourceExhausted && rawMessage.includes("readMaxBytes"))
       throw new AnswerTooLargeError(rawMessage);
-    // A failed handshake is no reason to wait, but an endpoint that was not tried yet may work. Answers have no cause.
+    // After a failed connection, try the endpoints that are left. Only an error of the connection has a `cause`.
     const isSkipped = hasUntried && thrown.cause instanceof Error;
     if (!isSkipped && !this.#needsLogin(thrown) && !this.#isPassing(thrown))
       throw this.#refused(failed, thrown);

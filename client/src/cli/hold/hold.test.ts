@@ -13,7 +13,7 @@ async function replicaWith(hooks: FakeHooks) {
   return { store: fake.store, client: clientOf([fake]), lock };
 }
 
-/** The grant gets no answer, so every wait ends. */
+/** The replica never grants a lease, so the command reaches the time limit of `--wait`. */
 const silentLeases = { grant: () => new Promise<never>(() => {}) };
 const holderKey = "job/0000000000000001";
 const held = { code: 4, stderr: expect.stringContaining("another process holds the lock job") };

@@ -76,7 +76,7 @@ class Holder {
     } catch (error) {
       if (!(error instanceof RstoreError && error.facts.subject === "waitMs")) throw error;
       signal.throwIfAborted();
-      // Without a wait, the error means that another client was first in the line.
+      // With `--wait 0`, takeTurn throws this error only after it has seen another client ahead in the line.
       const hasHolder = waitMs === 0 || (await isHeld(client, name, signal));
       const why = hasHolder ? "another process holds" : "did not get";
       const message = `${why} the ${what} ${name}: stopped waiting after ${waitMs! / 1_000} s`;

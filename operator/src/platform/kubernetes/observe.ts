@@ -161,7 +161,7 @@ async function configurationOf(
   });
   const configuration = await observeConfiguration(asked, (name) => slotOf(store, name));
   if (configuration === undefined) return undefined;
-  // A member keeps its name when its volume comes back in another slot. People take names in the status for those of pods.
+  // The status names each member after its present pod. The name in the configuration may be that of an earlier slot.
   const remembered = objects.resource.status?.members ?? [];
   const members = configuration.members.map((member) => {
     const slot =
