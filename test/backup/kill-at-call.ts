@@ -1,4 +1,7 @@
-/** Loaded before a program. Kills it at the change of a file or folder whose number is in KILL_AT_CALL. */
+/**
+ * Runs the replica's program, and kills it at the change of a file or folder whose number is in KILL_AT_CALL. With
+ * `--import` the program would run from its sources, which start several times as slowly as its bundle.
+ */
 import files, { type FileHandle } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 
@@ -22,3 +25,4 @@ countCalls(Object.getPrototypeOf(handle) as object, ["write", "writeFile", "sync
 await handle.close();
 countCalls(files, ["mkdir", "open", "rename", "rm", "writeFile"]);
 syncBuiltinESMExports();
+await import(new URL("../../replica/bin/rstore-replica.js", import.meta.url).href);

@@ -11,12 +11,12 @@ import { expect, test } from "vitest";
 import { framesOf } from "../../client/src/cli/backup/restore-backup.ts";
 import { openBackups } from "../../client/src/cli/backup/restore-command.ts";
 import { scratchDirectory } from "../cluster/reaper.ts";
-import { cleanEnvironment, replicaBinary } from "../cluster/replica-process.ts";
+import { cleanEnvironment } from "../cluster/replica-process.ts";
 import { sample } from "../cluster/sample.ts";
 import { type Contents, contentsOf, copyState } from "./store-contents.ts";
 
 const stored = fileURLToPath(new URL("../stored/backup-1", import.meta.url));
-const killer = new URL("./kill-at-call.ts", import.meta.url).href;
+const killedReplica = fileURLToPath(new URL("./kill-at-call.ts", import.meta.url));
 
 /** A restore of a small backup changes files this often. */
 const calls = Array.from({ length: 47 }, (_, at) => at + 1);
@@ -27,11 +27,10 @@ async function restoreUntil(dataDir: string, call: number): Promise<boolean> {
   const { parts, newest } = await openBackups(context as never, stored, { raiseRevision: 1000n });
   const input: Uint8Array[] = [];
   for await (const frame of framesOf(parts, BigInt(newest) + 1000n)) input.push(...frame);
-  const child = spawn(
-    process.execPath,
-    ["--import", killer, replicaBinary, "restore", "--data-dir", dataDir, "--name", "a"],
-    { env: { ...cleanEnvironment(), KILL_AT_CALL: `${call}` }, stdio: ["pipe", "ignore", "inherit"] },
-  );
+  const child = spawn(process.execPath, [killedReplica, "restore", "--data-dir", dataDir, "--name", "a"], {
+    env: { ...cleanEnvironment(), KILL_AT_CALL: `${call}` },
+    stdio: ["pipe", "ignore", "inherit"],
+  });
   const ended = once(child, "close");
   await pipeline(Readable.from(input), child.stdin).catch(() => {});
   const [code, signal] = await ended;

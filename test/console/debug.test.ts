@@ -29,7 +29,8 @@ interface Ran {
 function rstoreDebug(cluster: Cluster, ...args: string[]): Promise<Ran> {
   const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
   // Unreachable replicas are tried until the timeout.
-  const timeout = cluster.running.length === cluster.replicas.length ? "20s" : "4s";
+  const { running, replicas } = cluster;
+  const timeout = running.length === replicas.length ? "20s" : running.length > 0 ? "4s" : "500ms";
   const argv = [program, "--endpoints", endpoints, "--timeout", timeout, "debug", ...args];
   const options = {
     cwd: cluster.directory,
