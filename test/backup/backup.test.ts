@@ -16,7 +16,6 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
@@ -53,7 +52,6 @@ describe("a backup", () => {
   it.skipIf(announced(!existsSync("/dev/full") && "they need /dev/full"))(
     "with --follow goes on when its output can't be written, and reports that once",
     async () => {
-      await newestVersion(cluster());
       const folder = join(cluster().directory, "without-log");
       const argv = ["--endpoints", cluster().replica(0).clientUrl, "backup", "create", folder];
       const full = openSync("/dev/full", "w");
@@ -73,7 +71,6 @@ describe("a backup", () => {
   );
 
   it("is continued by an increment although the first endpoint is a replica with an empty disk", async () => {
-    await newestVersion(cluster());
     const blank = await (await clusterForTest(0)).addReplica();
     const create = ["backup", "create", join(cluster().directory, "beside-blank")];
     const { revision } = await rstoreJson<{ revision: number }>(cluster(), create);
@@ -154,7 +151,6 @@ describe("a cluster of three", () => {
   const cluster = useCluster(3);
 
   it("is followed by increments while its leader is killed, and restored from them", async () => {
-    await newestVersion(cluster());
     const folder = join(cluster().directory, "followed");
     const follow = start(cluster(), "backup", "create", folder, "--follow", "--every", "1s", "--keep", "1d");
     const client = cluster().client();

@@ -8,7 +8,6 @@ import { Maintenance } from "@rstore/proto/etcd/rpc";
 import { announced } from "@rstore/proto/testing/skips";
 import { type Bucket, layOutFile, writeFile } from "@rstore/replica/internal/etcd/snapshot/bbolt-file";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
 import { EtcdApi, EtcdServer } from "../import/etcd-server.ts";
@@ -25,7 +24,6 @@ async function startEtcd(): Promise<string> {
 
 async function startRstore(): Promise<string> {
   const cluster = await clusterForTest(1);
-  await newestVersion(cluster);
   return cluster.replica(0).clientUrl;
 }
 

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import type { Client, Lease } from "@rstore/client";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { describe, expect, it } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { rstoreJson, stateOf } from "./commands.ts";
@@ -71,7 +70,6 @@ async function restored(target: string, flags: readonly string[]): Promise<Clust
 describe("a restored store", () => {
   it("has the state of the revision that was asked for, and clients start anew (D6)", async () => {
     const source = await clusterForTest(1);
-    await newestVersion(source);
     const history = new History(source.client(), 4711);
     const target = join(source.directory, "backups");
     const create = (...flags: string[]) => rstoreJson<Entry>(source, ["backup", "create", target, ...flags]);

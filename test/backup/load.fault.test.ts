@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { startWriters } from "../process/writers.ts";
@@ -13,7 +12,6 @@ interface Entry {
 
 it("backups under load, while leaders are killed, have exactly the state of their revision", async () => {
   const cluster = await clusterForTest(3);
-  await newestVersion(cluster);
   const client = cluster.client();
   // Large enough that a leader is killed in the middle of a copy.
   for (let at = 0; at < 200; at++)

@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { browserOptions } from "../../client/scripts/bundle-options.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { launchBrowser, missingChromium } from "../console/browser.ts";
-import { newestVersion } from "./newest-version.ts";
 
 type Library = typeof import("@rstore/client/browser");
 
@@ -40,7 +39,6 @@ describe.skipIf(announced(missingChromium))("the client in Chromium", () => {
   let site: Awaited<ReturnType<typeof servePage>>;
 
   beforeAll(async () => {
-    await newestVersion(cluster());
     [browser, site] = await Promise.all([launchBrowser(), servePage()]);
     page = await browser.newPage();
     await page.goto(site.url);

@@ -1,11 +1,9 @@
 import { textFrom } from "@rstore/client";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { newestVersion } from "./newest-version.ts";
 
 describe("the client with real replicas", () => {
   const cluster = useCluster(1);
-  beforeAll(() => newestVersion(cluster()));
 
   it("transactions return results with the types of their operations", async () => {
     const client = cluster().client();

@@ -5,7 +5,6 @@ import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { accessAt, kvAt, watchAt } from "../cluster/services.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { newestVersion } from "./newest-version.ts";
 
 /** A call that waits at the wrong member fails after any timeout. */
 const patient = { timeoutMs: 20_000 };
@@ -25,7 +24,6 @@ describe("while clients still reach a member that is cut off from the others", (
   }
 
   beforeAll(async () => {
-    await newestVersion(cluster());
     const client = cluster().client(patient);
     await client.put("before", "1");
     cutOff = await cluster().leader();
@@ -87,7 +85,6 @@ describe("a member that is cut off while users change", () => {
   const bob = { user: "bob", password: "secret" };
 
   it("sends a new user, and one with a new right, to the other members", async () => {
-    await newestVersion(cluster());
     const [leader, cutOff] = [await cluster().leader(), await cluster().follower()];
     const access = accessAt(leader.clientUrl);
     const root = { headers: { authorization: `Basic ${btoa("root:secret")}` } };

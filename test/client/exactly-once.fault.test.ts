@@ -1,10 +1,8 @@
 import { expect, it } from "vitest";
 import { clusterForTest } from "../cluster/use-cluster.ts";
-import { newestVersion } from "./newest-version.ts";
 
 it("every write is applied once and answered while leaders are killed and suspended (D9)", async () => {
   const cluster = await clusterForTest(3);
-  await newestVersion(cluster);
   const client = cluster.client({ timeoutMs: 60_000 });
   let isOver = false;
   const written = new Map<string, number>();

@@ -8,23 +8,16 @@ import {
   textFrom,
   withLock,
 } from "@rstore/client";
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { Cluster } from "../cluster/cluster.ts";
 import { kvAt } from "../cluster/services.ts";
 import { clusterForTest, useCluster } from "../cluster/use-cluster.ts";
 import { Gate } from "./gate.ts";
-import { newestVersion } from "./newest-version.ts";
 import { PausedProgram } from "./paused-program.ts";
 
 /** Replicas raise the TTL to their minimum. */
 const ttlMs = 1;
 const patient = { timeoutMs: 30_000 };
-
-async function threeReplicas(): Promise<Cluster> {
-  const cluster = await clusterForTest(3);
-  await newestVersion(cluster);
-  return cluster;
-}
 
 /** One replica, and a client that reaches it only through a gate. */
 async function gated() {
@@ -34,7 +27,6 @@ async function gated() {
   const replica = await cluster.addReplica({ clientAdvertise: gate.url });
   gate.leadTo(replica.clientUrl);
   await cluster.bootstrap(replica);
-  await newestVersion(cluster);
   return { gate, replica, client: cluster.client({ endpoints: [gate.url], ...patient }) };
 }
 
@@ -52,7 +44,7 @@ async function killLeaders(cluster: Cluster, times: number, progress: () => numb
 
 describe("a lock", () => {
   it("has one holder at a time, with increasing tokens, while leaders are killed", async () => {
-    const cluster = await threeReplicas();
+    const cluster = await clusterForTest(3);
     const clients = [cluster.client(patient), cluster.client(patient), cluster.client(patient)];
     const tokens: bigint[] = [];
     let isOver = false;
@@ -78,7 +70,7 @@ describe("a lock", () => {
   });
 
   it("passes to the next client when its holder is suspended, and the old holder can't write with it afterwards", async () => {
-    const cluster = await threeReplicas();
+    const cluster = await clusterForTest(3);
     const client = cluster.client(patient);
     const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl);
     const holder = new PausedProgram(
@@ -130,7 +122,7 @@ describe("a lock", () => {
 
 describe("an election", () => {
   it("replaces a suspended leader, which takes part again afterwards", async () => {
-    const cluster = await threeReplicas();
+    const cluster = await clusterForTest(3);
     const client = cluster.client(patient);
     const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl);
     const seen: (string | undefined)[] = [];
@@ -182,7 +174,7 @@ describe("an election", () => {
 
 describe("a queue", () => {
   it("loses no job while leaders are killed, and keeps their order for a single worker", async () => {
-    const cluster = await threeReplicas();
+    const cluster = await clusterForTest(3);
     const client = cluster.client(patient);
     const queue = new Queue(client, "queues/a");
     const done: string[] = [];
@@ -210,7 +202,7 @@ describe("a queue", () => {
   });
 
   it("gives the job of a suspended worker to another one", async () => {
-    const cluster = await threeReplicas();
+    const cluster = await clusterForTest(3);
     const client = cluster.client(patient);
     const queue = new Queue(client, "queues/b");
     await queue.push("job");
@@ -248,7 +240,6 @@ describe("a cache", () => {
     return { mirror, onChange };
   };
   const cluster = useCluster(3);
-  beforeAll(() => newestVersion(cluster()));
 
   async function expectEqual(cache: PrefixCache, client: Client, mirror: Map<string, string>): Promise<void> {
     await cache.reached((await client.put("c/last", "1")).revision);

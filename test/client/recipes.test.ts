@@ -1,14 +1,12 @@
 import { once } from "node:events";
 import { lead, leaders, PrefixCache, Queue, type Turn, textFrom, withLock } from "@rstore/client";
-import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { newestVersion } from "./newest-version.ts";
 
 const ttlMs = 3_000;
 
 describe("recipes with a real replica", () => {
   const cluster = useCluster(1);
-  beforeAll(() => newestVersion(cluster()));
 
   /** Changes keys during a task, and returns why the signal of the task was aborted. */
   const reasonAfter =

@@ -48,13 +48,15 @@ export class Cluster {
     this.links = options.proxied === true ? new Links() : undefined;
   }
 
-  /** Creates a cluster of `count` voters and waits until it has a leader. */
+  /** Creates a cluster of `count` voters and waits until it has a leader and the newest cluster version. */
   static async boot(count: number, options: ClusterOptions = {}): Promise<Cluster> {
     const cluster = new Cluster(options);
     try {
       await Promise.all(Array.from({ length: count }, () => cluster.addReplica()));
-      await cluster.bootstrap(cluster.replica(0));
+      // Members are added while the version rises, as in a new store of the operator.
+      await cluster.#found(cluster.replica(0), drawClusterId());
       if (count > 1) await cluster.change({ add: cluster.replicas.slice(1) });
+      await newestVersion(cluster.replicas);
       return cluster;
     } catch (error) {
       console.error(cluster.logTails());
@@ -104,11 +106,16 @@ export class Cluster {
   }
   readonly #forgotten: ReplicaProcess[] = [];
 
-  /** Creates the cluster on one replica and waits until it is the leader. */
+  /** Creates the cluster on one replica and waits until it is the leader and has the newest cluster version. */
   async bootstrap(replica: ReplicaProcess, clusterId = drawClusterId()): Promise<bigint> {
+    await this.#found(replica, clusterId);
+    await newestVersion([replica]);
+    return clusterId;
+  }
+
+  async #found(replica: ReplicaProcess, clusterId: bigint): Promise<void> {
     await replica.membership.bootstrap({ clusterId, memberId: await replica.memberId() });
     await this.leader();
-    return clusterId;
   }
 
   /** The replica that reports itself as leader, if a majority of the others agrees. */
@@ -288,6 +295,19 @@ export class Cluster {
     const crashes = replicas.flatMap((replica) => replica.crashes);
     if (crashes.length > 0) throw new Error(crashes.join("\n"));
   }
+}
+
+/**
+ * A new cluster begins with version 1. Until it has the newest one, it may refuse leases, transactions and users, and its
+ * leader writes configurations of its own. Replicas of 0.1.0 report 0 for both numbers.
+ */
+async function newestVersion(replicas: readonly ReplicaProcess[]): Promise<void> {
+  await eventually("every member has the newest cluster version", async () => {
+    const statuses = await Promise.all(replicas.map((replica) => replica.status()));
+    return statuses.every(
+      ({ clusterVersion, clusterVersionSupported }) => clusterVersion === clusterVersionSupported,
+    );
+  });
 }
 
 function highest(positions: readonly bigint[]): bigint {

@@ -3,14 +3,12 @@ import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { KV, Lease, Maintenance, Cluster as Members } from "@rstore/proto/etcd/rpc";
 import { expect, test } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { clusterWithClientCertificates } from "../cluster/client-certificates.ts";
 import { EtcdApi } from "../import/etcd-server.ts";
 
 test("a certificate that names no user passes etcdctl's health checks, and reads no keys or leases", async () => {
   const { cluster, authority } = await clusterWithClientCertificates();
   const { cert, key } = await authority.issue("probe");
-  await newestVersion(cluster);
   const { auth, url } = new EtcdApi(cluster.replica(0).clientUrl);
   await auth.userAdd({ name: "root", password: "secret" });
   await auth.userGrantRole({ user: "root", role: "root" });

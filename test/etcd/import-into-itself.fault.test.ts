@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { EtcdApi } from "../import/etcd-server.ts";
@@ -9,7 +8,6 @@ let cluster: Cluster;
 let url: string;
 beforeAll(async () => {
   cluster = await Cluster.boot(1);
-  await newestVersion(cluster);
   url = cluster.replica(0).clientUrl;
   await new EtcdApi(url).put("a/key", "1");
 });

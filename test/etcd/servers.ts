@@ -1,5 +1,4 @@
 import { EtcdCluster } from "../bench/compare/etcd.ts";
-import { newestVersion } from "../client/newest-version.ts";
 import { Cluster } from "../cluster/cluster.ts";
 
 /** An empty cluster whose members answer the etcd API. */
@@ -16,6 +15,5 @@ export async function bootEtcd(program: string): Promise<Contestant> {
 
 export async function bootRstore(count: number): Promise<Contestant> {
   const cluster = await Cluster.boot(count);
-  await newestVersion(cluster);
   return { urls: cluster.replicas.map(({ clientUrl }) => clientUrl), dispose: () => cluster.dispose() };
 }

@@ -5,7 +5,6 @@ import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Gate } from "../client/gate.ts";
-import { newestVersion } from "../client/newest-version.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { scratchDirectory } from "../cluster/reaper.ts";
@@ -22,15 +21,9 @@ interface Source {
   stop(): Promise<void>;
 }
 
-async function bootRstore(count: number): Promise<Cluster> {
-  const cluster = await Cluster.boot(count);
-  await newestVersion(cluster);
-  return cluster;
-}
-
 /** rstore speaks the etcd API, too. */
 async function rstoreAsSource(): Promise<Source> {
-  const cluster = await bootRstore(1);
+  const cluster = await Cluster.boot(1);
   return { url: cluster.replica(0).clientUrl, stop: () => cluster.dispose() };
 }
 
@@ -80,7 +73,7 @@ describe(`an import from a running ${sourceName}`, () => {
   let to: EtcdApi;
   let endpoints: string[];
   beforeAll(async () => {
-    [source, cluster] = await Promise.all([startSource(), bootRstore(3)]);
+    [source, cluster] = await Promise.all([startSource(), Cluster.boot(3)]);
     endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl);
     from = new EtcdApi(source.url);
     to = new EtcdApi(endpoints[0]!);
@@ -276,7 +269,7 @@ describe.skipIf(announced(missing))("an import from an etcd with TLS and users",
     ];
     const server = await EtcdServer.start((etcd as { program: string }).program, "https", flags);
     onTestFinished(() => server.stop());
-    const cluster = await bootRstore(1);
+    const cluster = await Cluster.boot(1);
     onTestFinished(() => cluster.dispose());
     const file = (path: string) => readFileSync(path);
     const api = new EtcdApi(server.url, { ca: file(cert), cert: file(cert), key: file(key) });

@@ -5,7 +5,6 @@ import { promisify } from "node:util";
 import { Client, RstoreError } from "@rstore/client";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, it, onTestFinished } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { clusterWithClientCertificates } from "../cluster/client-certificates.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -28,7 +27,6 @@ async function run(
 
 /** Switches access control on. Alice may use the keys below `app/`. */
 async function secure(cluster: Cluster): Promise<void> {
-  await newestVersion(cluster);
   const url = cluster.replica(0).clientUrl;
   await run(url, "user add root", "secret");
   await run(url, "user grant-role root root");

@@ -2,13 +2,12 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { announced } from "@rstore/proto/testing/skips";
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 
 const program = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
-const needed = 3;
 
 /** A running command. */
 class Running {
@@ -60,13 +59,6 @@ describe("the command line with real replicas", () => {
     expect(await run.code, `${argv.join(" ")}: ${run.stderr}`).toBe(0);
     return run.stdout;
   };
-
-  beforeAll(async () => {
-    await eventually(`cluster version ${needed}`, async () => {
-      const statuses = await cluster().statuses();
-      return statuses.size === 3 && [...statuses.values()].every((one) => one.clusterVersion >= needed);
-    });
-  });
 
   it("txn runs one of its lists, with input in etcdctl's syntax and in JSON", async () => {
     const text = 'mod("t") = "0"\n\nput t "a b"\nput t/2 x\n\nget t --prefix\ndel t/ --prefix\n';

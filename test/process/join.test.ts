@@ -6,7 +6,6 @@ import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { rstore, rstoreJson } from "../backup/commands.ts";
-import { newestVersion } from "../client/newest-version.ts";
 import { type Cluster, refusal } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { cleanEnvironment, type ReplicaProcess, replicaBinary } from "../cluster/replica-process.ts";
@@ -149,7 +148,6 @@ describe("replicas with --join", () => {
 describe("a cluster that admits only invited replicas", () => {
   it("admits one replica for each token, and keeps a removed one out", async () => {
     const cluster = await clusterForTest(1, { settings: { joinAccess: "invited" } });
-    await newestVersion(cluster);
     const join = cluster.replica(0).peerUrl;
     const invite = async (): Promise<string> => {
       const { stdout, stderr } = await rstore(cluster, ["member", "invite"]);

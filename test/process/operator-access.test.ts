@@ -2,7 +2,6 @@ import { generateKeyPairSync } from "node:crypto";
 import { type AccessChange, accessChanges } from "@rstore/operator/internal/member/access-changes";
 import { ReplicaClient } from "@rstore/operator/internal/member/replica-client";
 import { expect, it } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const { publicKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
@@ -22,7 +21,6 @@ const web = {
 
 it("the operator's changes are complete after one pass through any member, and a second pass changes nothing", async () => {
   const cluster = await clusterForTest(3);
-  await newestVersion(cluster);
   const follower = new ReplicaClient(await cluster.follower());
   const pass = async (serviceAccounts: readonly object[]): Promise<AccessChange["case"][]> => {
     const spec = { enabled: true, serviceAccounts } as Parameters<typeof accessChanges>[0]["spec"];

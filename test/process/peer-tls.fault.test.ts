@@ -11,7 +11,6 @@ import {
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Cluster, refusal } from "../cluster/cluster.ts";
-import { eventually } from "../cluster/eventually.ts";
 import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { replicaBinary } from "../cluster/replica-process.ts";
 import { type CallerCertificate, membershipAt } from "../cluster/services.ts";
@@ -49,8 +48,6 @@ describe("a cluster whose members require TLS", () => {
   it("changes its members for an administrator, and for a member only by its own removal", async () => {
     const cluster = await secureCluster(3);
     const leader = await cluster.leader();
-    // The leader also writes a configuration when it raises the cluster version.
-    await eventually("the newest cluster version", async () => (await leader.status()).clusterVersion === 3);
     const { configurationIndex, members } = await cluster.listMembers();
     const asMember = membershipAt(leader.peerUrl, {
       ...(await authority.issue("caller")),

@@ -9,7 +9,6 @@ import { gunzipSync } from "node:zlib";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import { expect, it, onTestFinished } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const rstore = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
@@ -44,7 +43,6 @@ async function talkativeReplica() {
   };
   const administrator = { ca: authority.cert, cert: alice.cert, key: alice.key };
   const cluster = await clusterForTest(1, { settings, administrator });
-  await newestVersion(cluster);
   const files = ["--ca-file", authority.caFile, "--cert-file", alice.certFile, "--key-file", alice.keyFile];
   return { replica: cluster.replica(0), files, privateKeys: [server.key, alice.key] };
 }

@@ -4,7 +4,6 @@ import { BatchSpanProcessor, type Sampler, SamplingDecision, TracerProvider } fr
 import { Client, withLock } from "@rstore/client";
 import { openTelemetryTracing } from "@rstore/client/tracing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { newestVersion } from "../client/newest-version.ts";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -159,7 +158,6 @@ describe("traces", { timeout: 90_000 }, () => {
 
   it("leave out background calls, which would keep the trace of an earlier call open", async () => {
     const cluster = await clusterForTest(1);
-    await newestVersion(cluster);
     const names: string[] = [];
     const span = { traceParent: undefined, end: () => {} };
     const call = (name: string) => {

@@ -1,5 +1,4 @@
 import { expect, it } from "vitest";
-import { newestVersion } from "../../client/newest-version.ts";
 import { eventually } from "../../cluster/eventually.ts";
 import { clusterForTest } from "../../cluster/use-cluster.ts";
 import { EtcdApi } from "../../import/etcd-server.ts";
@@ -78,7 +77,6 @@ it("a gateway like APISIX follows its configuration over JSON when the member th
 
 it("a watch and an observer over JSON that need a leader end when their member has none", async () => {
   const cluster = await clusterForTest(3);
-  await newestVersion(cluster);
   const [watched, ...others] = cluster.replicas;
   const open = (path: string, request: object, hasLeader = "true"): Promise<Response> =>
     fetch(`${watched!.clientUrl}/v3/${path}`, {
@@ -98,7 +96,6 @@ it("a watch and an observer over JSON that need a leader end when their member h
 
 it("accepts a token in a header with the prefix Grpc-Metadata-, as clients for PHP send it", async () => {
   const cluster = await clusterForTest(1);
-  await newestVersion(cluster);
   const { auth, url } = new EtcdApi(cluster.replica(0).clientUrl);
   const root = { name: "root", password: "secret" };
   await auth.userAdd(root);
