@@ -47,7 +47,8 @@ const expected = [
   "operator/test-results.json",
   "proto/test-results.json",
   "replica/test-results.json",
-  "test/test-results.json",
+  "test/test-results-computing.json",
+  "test/test-results-processes.json",
   "test/test-results-faults-alone.json",
   "test/test-results-faults-beside.json",
   ...(values.skipped.length > 0

@@ -24,19 +24,39 @@ const aloneFaults = [
   "promises/*.fault.test.ts",
 ];
 
+/**
+ * Tests of `npm test` that start no replicas and have no short deadlines. RSTORE_TEST_PART runs only these ("computing")
+ * or only the others ("processes").
+ */
+const computing = ["{architecture,history,simulation}/**/*.test.ts", "backup/random-histories.test.ts"];
+
+/** The files that a part selects from its mode, or leaves out. */
+const parts: Readonly<Record<string, { readonly only?: string[]; readonly without?: string[] }>> = {
+  alone: { only: aloneFaults },
+  beside: { without: aloneFaults },
+  computing: { only: computing },
+  processes: { without: computing },
+};
+
+function partOf(mode: string): string | undefined {
+  if (mode === "faults") return process.env.RSTORE_FAULTS_PART;
+  return mode in modes ? undefined : process.env.RSTORE_TEST_PART;
+}
+
 /** Scenarios that run at the same time. With more of them, their stores don't settle in time on two busy cores. */
 const lanes: Readonly<Record<string, number>> = { kubernetes: 4, cluster: 3 };
 
 export default defineConfig(({ mode }) => {
   const files = modes[mode];
   const others = Object.values(modes).filter((pattern) => pattern !== files);
-  const part = mode === "faults" ? process.env.RSTORE_FAULTS_PART : undefined;
+  const part = partOf(mode);
+  const { only, without = [] } = parts[part ?? ""] ?? {};
   const suffix = [files && mode, part].flatMap((name) => (name ? [`-${name}`] : [])).join("");
   return {
     test: {
       ...sharedSettings,
-      include: part === "alone" ? aloneFaults : [files ?? "**/*.test.ts"],
-      exclude: [...configDefaults.exclude, ...others, ...(part === "beside" ? aloneFaults : [])],
+      include: only ?? [files ?? "**/*.test.ts"],
+      exclude: [...configDefaults.exclude, ...others, ...without],
       testTimeout: 180_000,
       hookTimeout: 180_000,
       // Most of the time is spent waiting for elections and starts, even with two cores.
