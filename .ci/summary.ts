@@ -47,6 +47,7 @@ const expected = [
   "operator/test-results.json",
   "proto/test-results.json",
   "replica/test-results.json",
+  "test/test-results-architecture.json",
   "test/test-results-computing.json",
   "test/test-results-processes.json",
   "test/test-results-faults-alone.json",

@@ -25,17 +25,19 @@ const aloneFaults = [
 ];
 
 /**
- * Tests of `npm test` that start no replicas and have no short deadlines. RSTORE_TEST_PART runs only these ("computing")
- * or only the others ("processes").
+ * RSTORE_TEST_PART selects a part of `npm test`: the rules that `npm run check` includes ("architecture"), tests that start
+ * no replicas and have no short deadlines ("computing"), or all others ("processes").
  */
-const computing = ["{architecture,history,simulation}/**/*.test.ts", "backup/random-histories.test.ts"];
+const architecture = ["architecture/**/*.test.ts"];
+const computing = ["{history,simulation}/**/*.test.ts", "backup/random-histories.test.ts"];
 
 /** The files that a part selects from its mode, or leaves out. */
 const parts: Readonly<Record<string, { readonly only?: string[]; readonly without?: string[] }>> = {
   alone: { only: aloneFaults },
   beside: { without: aloneFaults },
+  architecture: { only: architecture },
   computing: { only: computing },
-  processes: { without: computing },
+  processes: { without: [...architecture, ...computing] },
 };
 
 function partOf(mode: string): string | undefined {
