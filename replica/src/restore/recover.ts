@@ -35,12 +35,12 @@ export async function recover(
       for (let ids = operations.leases.list(0n, LEASES_AT_ONCE); ids.length > 0; ) {
         for (const id of ids) {
           const { ttlMs } = operations.leases.get(id)!;
-          directory.addLease({ id, ttlMs, remainingMs: ttlMs });
+          await directory.addLease({ id, ttlMs, remainingMs: ttlMs });
         }
         leases += ids.length;
         ids = operations.leases.list(ids.at(-1)!, LEASES_AT_ONCE);
       }
-      if (operations.access.revision > 1) directory.setAccess(operations.access);
+      if (operations.access.revision > 1) await directory.setAccess(operations.access);
       const { keys } = directory;
       const revision = store.revision + BigInt(raiseRevision);
       await directory.finish(revision, from);

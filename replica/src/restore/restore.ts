@@ -27,10 +27,10 @@ export async function restore(
         }
       } else if (type === frameTypes.section && kind === sectionKinds.leases) {
         const held = decodeLeases(data);
-        for (const lease of held) directory.addLease(lease);
+        for (const lease of held) await directory.addLease(lease);
         leases += held.length;
       } else if (type === frameTypes.section && kind === sectionKinds.access) {
-        directory.setAccess(decodeAccessCopy(data));
+        await directory.setAccess(decodeAccessCopy(data));
       } else if (type === frameTypes.end) {
         const { revision } = JSON.parse(Buffer.from(data).toString()) as RestoreEnd;
         const { keys } = directory;

@@ -107,6 +107,47 @@ test("a restore into a directory that can't be made or written says so", async (
   });
 });
 
+describe("a restore stays within the storage's limit for a batch", () => {
+  async function begin(): Promise<RestoredDirectory> {
+    const dataDir = mkdtempSync(join(tmpdir(), "rstore-restored-"));
+    onTestFinished(() => rmSync(dataDir, { recursive: true }));
+    return RestoredDirectory.create({ dataDir, name: "a", peerAdvertise: "", clientAdvertise: "" }, failed);
+  }
+
+  async function addLeases(restored: RestoredDirectory, count: bigint): Promise<void> {
+    for (let id = 1n; id <= count; id++) await restored.addLease({ id, ttlMs: 1000, remainingMs: 1000 });
+  }
+
+  test("with 130,000 leases", async () => {
+    const restored = await begin();
+    await addLeases(restored, 130_000n);
+    await expect(restored.finish(1_000_000n)).resolves.toBeUndefined();
+  });
+
+  test("with 130,000 keys whose leases have ended", async () => {
+    const restored = await begin();
+    for (let revision = 2; revision < 130_002; revision++) {
+      const key = Buffer.from(`k${revision}`);
+      const change = { revision, sub: 0, version: 1, createRevision: revision, key, value: key };
+      await restored.add({ ...change, lease: BigInt(revision) });
+    }
+    await expect(restored.finish(1_000_000n)).resolves.toBeUndefined();
+  });
+
+  test("with many users after many leases", async () => {
+    const restored = await begin();
+    await addLeases(restored, 29_000n);
+    const users = Array.from({ length: 200_000 }, (_, at) => ({
+      name: at.toString(36),
+      sinceRevision: 1,
+      password: "",
+      roles: [],
+    }));
+    await restored.setAccess({ isEnabled: false, revision: 2, users, roles: [], issuers: [] });
+    await expect(restored.finish(1_000_000n)).resolves.toBeUndefined();
+  });
+});
+
 // Only root can give files away.
 const missing = process.getuid?.() !== 0 && "they need root";
 

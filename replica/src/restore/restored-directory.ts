@@ -84,16 +84,19 @@ export class RestoredDirectory {
   add({ revision: main, createRevision: create, ...change }: Change): Promise<void> | undefined {
     const isNew = this.#seen.add(change.key);
     this.#applier.store.adopt({ ...change, main, create }, isNew);
-    if (this.#applier.freezeDue || this.#applier.overlayFull) return this.#flush();
-    return undefined;
+    return this.#maybeFlush();
   }
 
-  addLease({ id, ttlMs }: BackupLease): void {
+  async addLease({ id, ttlMs }: BackupLease): Promise<void> {
     this.#applier.operations.leases.grant(id, ttlMs);
+    await this.#maybeFlush();
   }
 
-  setAccess(copy: AccessCopy): void {
+  /** Users and roles may need most of a batch, so they get one of their own. */
+  async setAccess(copy: AccessCopy): Promise<void> {
+    await this.#flush();
     this.#applier.operations.access.adopt(copy, randomBytes(TOKEN_KEY_BYTES));
+    await this.#flush();
   }
 
   /**
@@ -104,12 +107,12 @@ export class RestoredDirectory {
     const { store, operations } = this.#applier;
     for (let lease = store.leaseKeys.leaseAfter(0n); lease !== undefined; ) {
       if (operations.leases.get(lease) === undefined) operations.leases.grant(lease, ENDED_LEASE_TTL_MS);
+      await this.#maybeFlush();
       lease = store.leaseKeys.leaseAfter(lease);
     }
     store.raiseRevision(revision);
     store.compact(revision, true);
-    while (store.compactStep(COMPACT_STEP))
-      if (this.#applier.freezeDue || this.#applier.overlayFull) await this.#flush();
+    while (store.compactStep(COMPACT_STEP)) await this.#maybeFlush();
     await this.#flush();
     await this.#flushing;
     const { log } = this.#directory;
@@ -128,6 +131,11 @@ export class RestoredDirectory {
   async abort(): Promise<void> {
     await this.#flushing?.catch(() => {});
     await this.#directory.close();
+  }
+
+  /** Must follow every change, because the storage limits the size of a batch. */
+  #maybeFlush(): Promise<void> | undefined {
+    return this.#applier.freezeDue || this.#applier.overlayFull ? this.#flush() : undefined;
   }
 
   /** One batch is written while the next one fills. */
