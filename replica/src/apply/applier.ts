@@ -233,9 +233,8 @@ export class Applier {
   #applyFrom(progress: Progress): readonly WriteResult[] | undefined {
     const { operations, results } = progress;
     while (results.length < operations.length) {
-      const result = this.operations.endsTurn()
-        ? undefined
-        : this.operations.apply(operations[results.length]!);
+      const next = operations[results.length]!;
+      const result = this.operations.endsTurn(next) ? undefined : this.operations.apply(next);
       if (result === undefined) {
         this.#progress = progress;
         return undefined;

@@ -2,9 +2,11 @@ import { describe, expect, test, vi } from "vitest";
 import {
   DELETE_STEP_MAX_KEYS,
   ENTRY_RESULT_MAX_BYTES,
+  TURN_MAX_RECORDS,
   TXN_DELETE_MAX_KEYS,
   TXN_SCAN_MAX_KEYS,
 } from "../mvcc/limits.ts";
+import type { AccessChange } from "./access-change.ts";
 import type {
   Compare,
   DeleteOperation,
@@ -622,6 +624,26 @@ describe("an entry of any operations", () => {
     expect(member.keys).toEqual([]);
     expect(Math.max(...sizes)).toBeLessThan(200_000);
     expect(sizes.length).toBeGreaterThan(1);
+  });
+
+  test("gives the same state whether or not a batch ends before the delete of a role, also after a restart", () => {
+    const states = [true, false].map((restarts) => {
+      const member = new TestMember();
+      const access = (change: AccessChange): WriteOperation => ({ type: "access", change });
+      member.apply(access({ action: "add-role", role: "r" }));
+      member.apply(access({ action: "add-user", user: "u", password: "" }));
+      member.apply(access({ action: "grant-role", user: "u", role: "r" }));
+      for (let at = 0; at < TURN_MAX_RECORDS / 2; at++) member.apply(put(`k${at}`));
+      const entry = member.propose([access({ action: "delete-role", role: "r" })]);
+      if (restarts) {
+        while (!member.applier.overlayFull) expect(member.applier.applyStep(entry)).toBeUndefined();
+        member.flush();
+        member.restart();
+      } else member.applier.apply([entry]);
+      return { hash: member.applier.stateHash, users: member.applier.operations.access.users };
+    });
+    expect(states[0]).toMatchObject({ users: [{ name: "u", roles: [] }] });
+    expect(states[1]).toEqual(states[0]);
   });
 
   test("continues after a restart, however many of its operations are finished", () => {

@@ -62,11 +62,12 @@ export class Operations {
   }
 
   /** Whether the next operation should wait for another turn. No result depends on it. */
-  endsTurn(): boolean {
+  endsTurn(next: WriteOperation): boolean {
     const { activeRecords } = this.#store.overlay;
     // A new batch has begun if there are fewer.
     this.#recordsBefore = Math.min(this.#recordsBefore, activeRecords);
     const isLong =
+      this.#endsBatchBefore(next) ||
       this.#scannedKeys >= TURN_SCAN_KEYS ||
       this.#turnBytes >= TURN_RESULT_BYTES ||
       activeRecords - this.#recordsBefore >= TURN_MAX_RECORDS;
@@ -75,6 +76,16 @@ export class Operations {
     this.#turnBytes = 0;
     this.#recordsBefore = activeRecords;
     return true;
+  }
+
+  /**
+   * The delete of a role writes a record for each of its users, up to 190,000 within ACCESS_MAX_BYTES. They fit only into
+   * a batch with few other records. A caller that ignores the full overlay is not asked to wait again.
+   */
+  #endsBatchBefore(next: WriteOperation): boolean {
+    if (next.type !== "access" || next.change.action !== "delete-role") return false;
+    const { overlay } = this.#store;
+    return overlay.activeRecords >= TURN_MAX_RECORDS && overlay.endBatch();
   }
 
   /**

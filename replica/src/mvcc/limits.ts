@@ -65,7 +65,8 @@ export const TURN_RESULT_BYTES = 16 * 1024 * 1024;
 
 /**
  * After an entry has changed this many records, its rest is applied in another turn, before which a batch may be written. One
- * more operation then stays within the storage's limit for a batch.
+ * more operation then stays within the storage's limit for a batch. The delete of a role can be larger, and waits until the
+ * batch has fewer than this many records.
  */
 export const TURN_MAX_RECORDS = 40_000;
 
@@ -80,7 +81,7 @@ export const SESSIONS_MAX = 10_000;
 export const SESSION_MAX_ANSWERS = 10_000;
 export const SESSION_MAX_BYTES = 1024 * 1024;
 
-/** Replicated. Most bytes of all users, roles, permissions and issuers together. They are in memory. */
+/** Replicated. Most bytes of all users, roles, permissions and issuers together. They are in memory, and fit into one batch. */
 export const ACCESS_MAX_BYTES = 4 * 1024 * 1024;
 
 /** Replicated. The shortest time between two samples of the store's revision. */

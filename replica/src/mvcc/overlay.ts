@@ -31,6 +31,8 @@ class Generation {
   readonly rev = new SortedRecords();
   readonly #writer = new ByteWriter();
   bytes = 0;
+  /** Set by `endBatch`. */
+  isEnded = false;
 
   constructor(id: number) {
     this.id = id;
@@ -124,7 +126,15 @@ export class Overlay implements KvReader {
 
   /** Whether the overlay is full. Then nothing may be applied until a batch was frozen and released. */
   get full(): boolean {
-    return this.bytes >= OVERLAY_MAX_BYTES || this.#active.records >= BATCH_MAX_RECORDS;
+    const { isEnded, records } = this.#active;
+    return isEnded || records >= BATCH_MAX_RECORDS || this.bytes >= OVERLAY_MAX_BYTES;
+  }
+
+  /** Makes the overlay `full` until the next batch is frozen. Returns false if this batch was ended already. */
+  endBatch(): boolean {
+    const { isEnded } = this.#active;
+    this.#active.isEnded = true;
+    return !isEnded;
   }
 
   /** Whether the record is in the active generation. Its value may then be changed in place. */

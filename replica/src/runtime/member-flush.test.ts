@@ -1,4 +1,6 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import type { AccessChange } from "../apply/access-change.ts";
+import type { WriteOperation } from "../apply/operation.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { limits } from "./limits.ts";
 import { anyPut, healthyDisk, openLoneMember, soon } from "./lone-member-harness.ts";
@@ -55,4 +57,39 @@ test("nothing is written to a store that is being replaced, although history is 
   } finally {
     await close();
   }
+});
+
+test("a role that 180,000 users have is deleted while many other changes wait for a flush", async () => {
+  const { member, close } = await openLoneMember({
+    config: { flushIntervalMs: hourMs, flushBytes: 32 * 1024 * 1024 },
+    support: { clusterVersionSupported: 3 },
+  });
+  onTestFinished(close);
+  await expect.poll(() => member.clusterVersion.applied).toBe(3);
+  const { machine, writes } = member;
+  const write = (operations: WriteOperation[]) =>
+    writes.write(operations, { deadlineMs: soon(), forward: false });
+  const change = (change: AccessChange) => write([{ type: "access", change }]);
+  const { access } = machine.applier.operations;
+  const users = Array.from({ length: 180_000 }, (_, at) => ({
+    name: at.toString(36),
+    sinceRevision: 1,
+    password: "",
+    roles: ["r"],
+  }));
+  // Faster than 360,000 writes. The member has no peers that could differ.
+  access.adopt({ isEnabled: false, revision: 1, users, roles: [], issuers: [] }, Buffer.alloc(0));
+  await machine.flush();
+  await change({ action: "add-role", role: "r" });
+  await machine.flush();
+  for (let batch = 0; batch < 4; batch++) {
+    await write(
+      Array.from({ length: 10_000 }, (_, at) => ({ ...anyPut(), key: Buffer.from(`${batch}/${at}`) })),
+    );
+  }
+  expect(machine.store.overlay.activeRecords).toBeGreaterThan(70_000);
+  await change({ action: "delete-role", role: "r" });
+  await machine.flush();
+  expect(access.role("r")).toBeUndefined();
+  expect(access.users.filter(({ roles }) => roles.length > 0)).toEqual([]);
 });

@@ -145,7 +145,9 @@ export class StateMachine {
     }
     if (this.#dirtySinceMs === undefined) return;
     const due =
-      nowMs - this.#dirtySinceMs >= flushIntervalMs || this.store.overlay.activeBytes >= flushBytes();
+      this.#applier.overlayFull ||
+      nowMs - this.#dirtySinceMs >= flushIntervalMs ||
+      this.store.overlay.activeBytes >= flushBytes();
     if (due) void this.#startFlush();
   }
 
