@@ -22,6 +22,8 @@ export class TxnDraft implements TxnState {
   readonly #meter: TxnMeter;
   /** The key is the store's key as Latin-1 text, which has the same order as the bytes. */
   readonly #puts = new Map<string, KeyValue>();
+  /** The keys of `#puts` in ascending order, so that a range doesn't visit the puts outside of it. */
+  readonly #putKeys: string[] = [];
   readonly #deleted = new Set<string>();
 
   constructor(store: Store, meter: TxnMeter) {
@@ -50,10 +52,19 @@ export class TxnDraft implements TxnState {
       const put = this.#puts.get(first);
       return put === undefined ? [] : [[first, put]];
     }
-    const last = end.length === 0 ? undefined : textFromBytes(end);
-    return [...this.#puts]
-      .filter(([text]) => text >= first && (last === undefined || text < last))
-      .sort(([a], [b]) => (a < b ? -1 : 1));
+    const after = end.length === 0 ? undefined : this.#putsBelow(textFromBytes(end));
+    return this.#putKeys.slice(this.#putsBelow(first), after).map((text) => [text, this.#puts.get(text)!]);
+  }
+
+  #putsBelow(text: string): number {
+    let low = 0;
+    let high = this.#putKeys.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#putKeys[middle]! < text) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   load(row: KeyValue): KeyValue {
@@ -69,6 +80,7 @@ export class TxnDraft implements TxnState {
     const text = textFromBytes(key);
     const modRevision = this.store.revision + 1n;
     this.#deleted.delete(text);
+    if (!this.#puts.has(text)) this.#putKeys.splice(this.#putsBelow(text), 0, text);
     this.#puts.set(text, {
       key,
       value: before !== undefined && keepValue ? this.load(before).value : operation.value,
@@ -81,7 +93,7 @@ export class TxnDraft implements TxnState {
 
   delete(key: Uint8Array): void {
     const text = textFromBytes(key);
-    this.#puts.delete(text);
+    if (this.#puts.delete(text)) this.#putKeys.splice(this.#putsBelow(text), 1);
     this.#deleted.add(text);
   }
 }

@@ -12,9 +12,11 @@ const TXN_PUT_MAX_KEYS = 10_000;
 /** A deleted range. Keys are strings with one character for each byte, so they have the same order as the bytes. */
 interface Deleted {
   readonly start: string;
-  /** Undefined if the range extends to the end of the store. */
-  readonly end: string | undefined;
+  readonly end: string;
 }
+
+/** The end of a range that extends to the end of the store. No byte has this character. */
+const ABOVE_ALL_KEYS = "\u0100";
 
 interface Changes {
   readonly puts: Set<string>;
@@ -56,11 +58,13 @@ function changesOf({ success, failure }: TxnOperation, conflict: Conflict): Chan
 }
 
 function changesOfList(steps: readonly TxnStep[], conflict: Conflict): Changes {
+  const ofSteps = steps.map((step) =>
+    step.type === "txn" ? changesOf(step, conflict) : changesOfStep(step),
+  );
+  if (ofSteps.length === 1) return ofSteps[0]!;
   const all = noChanges();
-  for (const step of steps) {
-    if (conflict.key !== undefined) break;
-    meet(all, step.type === "txn" ? changesOf(step, conflict) : changesOfStep(step), conflict);
-  }
+  for (const changes of ofSteps) meet(all, changes, conflict);
+  if (all.puts.size > 0 && all.deletedRanges.length > 0) conflict.key ??= putInDeletedRange(ofSteps);
   return all;
 }
 
@@ -71,7 +75,7 @@ function changesOfStep(step: TxnStep): Changes {
   const { end } = step;
   const start = textOf(step.start);
   if (end === undefined) changes.deletedKeys.add(start);
-  else changes.deletedRanges.push({ start, end: end.length === 0 ? undefined : textOf(end) });
+  else changes.deletedRanges.push({ start, end: end.length === 0 ? ABOVE_ALL_KEYS : textOf(end) });
   return changes;
 }
 
@@ -79,11 +83,10 @@ function noChanges(): Changes {
   return { puts: new Set(), deletedKeys: new Set(), deletedRanges: [] };
 }
 
-/** Both lists of changes are applied, so they must not conflict. */
+/** Both lists of changes are applied, so their single keys must not conflict. */
 function meet(all: Changes, next: Changes, conflict: Conflict): void {
-  for (const key of next.puts) if (all.puts.has(key) || isDeleted(key, all)) conflict.key = key;
+  for (const key of next.puts) if (all.puts.has(key) || all.deletedKeys.has(key)) conflict.key = key;
   for (const key of next.deletedKeys) if (all.puts.has(key)) conflict.key = key;
-  if (next.deletedRanges.length > 0) for (const key of all.puts) if (isDeleted(key, next)) conflict.key = key;
   add(all, next);
 }
 
@@ -93,9 +96,32 @@ function add(all: Changes, next: Changes): void {
   for (const range of next.deletedRanges) all.deletedRanges.push(range);
 }
 
-function isDeleted(key: string, { deletedKeys, deletedRanges }: Changes): boolean {
-  if (deletedKeys.has(key)) return true;
-  return deletedRanges.some(({ start, end }) => key >= start && (end === undefined || key < end));
+/**
+ * A key that one step puts within a range that another step deletes. Sorts both and passes over them once, because there
+ * may be 100 million pairs. A nested transaction is one step: it may put a key in one branch and delete it in the other.
+ */
+function putInDeletedRange(steps: readonly Changes[]): string | undefined {
+  const byStart = (a: { start: string }, b: { start: string }) =>
+    a.start < b.start ? -1 : Number(a.start > b.start);
+  const puts = steps.flatMap(({ puts }, step) => [...puts].map((start) => ({ start, step }))).sort(byStart);
+  const ranges = steps
+    .flatMap(({ deletedRanges }, step) => deletedRanges.map(({ start, end }) => ({ start, end, step })))
+    .sort(byStart);
+  // Of the ranges that have begun: the one with the highest end, and the one with the highest end in any other step.
+  let highest = { end: "", step: -1 };
+  let other = highest;
+  let next = 0;
+  for (const { start: key, step } of puts) {
+    while (next < ranges.length && ranges[next]!.start <= key) {
+      const range = ranges[next++]!;
+      if (range.end > highest.end) {
+        if (range.step !== highest.step) other = highest;
+        highest = range;
+      } else if (range.step !== highest.step && range.end > other.end) other = range;
+    }
+    if (key < (step === highest.step ? other : highest).end) return key;
+  }
+  return undefined;
 }
 
 function textOf(key: Uint8Array): string {
