@@ -123,7 +123,7 @@ export const configSchema = z.object({
     .describe("bytes of log kept for a follower that is fetching a snapshot"),
   flushBytes: bytes
     .default(16 * MIB)
-    .describe("applied changes are written to store/ when they reach this size"),
+    .describe("applied changes are written to store/ when they reach this size, and at 64MiB at the latest"),
   flushIntervalMs: milliseconds
     .default(200)
     .describe("applied changes are written to store/ at least this often"),

@@ -102,6 +102,8 @@ export const limits = {
   scanStepMaxKeys: 1000,
   /** Records of compacted history that one flush removes. */
   flushMaxRemovals: 4000,
+  /** Longest wait for a flush that removes history, whatever the flush interval is. */
+  removalFlushMaxMs: 200,
   scanStepMaxBytes: 1024 * 1024,
   /** Changes that one step of a backup reads. Other calls wait meanwhile. */
   backupStepMaxKeys: 256,

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { AccessChange } from "../apply/access-change.ts";
 import type { WriteOperation } from "../apply/operation.ts";
+import { OVERLAY_MAX_BYTES } from "../mvcc/limits.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { limits } from "./limits.ts";
 import { anyPut, healthyDisk, openLoneMember, soon } from "./lone-member-harness.ts";
@@ -23,6 +24,37 @@ test("applied changes are flushed before they exceed the remaining disk space (B
     await member.writes.write([put], { deadlineMs: soon(), forward: false });
     const { appliedIndex } = machine;
     await expect.poll(() => machine.durableAppliedIndex, { timeout: 10_000 }).toBe(appliedIndex);
+  } finally {
+    await close();
+  }
+});
+
+test("a full overlay is flushed, although the settings permit more bytes and more time", async () => {
+  const { member, close } = await openLoneMember({
+    config: { flushIntervalMs: hourMs, flushBytes: 2 * OVERLAY_MAX_BYTES },
+  });
+  try {
+    const put = { ...anyPut(), value: Buffer.alloc(1024 * 1024) };
+    for (let bytes = 0; bytes <= OVERLAY_MAX_BYTES; bytes += put.value.length) {
+      await member.writes.write([put], { deadlineMs: soon(), forward: false });
+    }
+    expect(member.machine.store.overlay.bytes).toBeLessThan(OVERLAY_MAX_BYTES);
+  } finally {
+    await close();
+  }
+});
+
+test("compacted history leaves the disk without waiting for a long flush interval", async () => {
+  const { member, close } = await openLoneMember({
+    config: { flushIntervalMs: hourMs, compactionKeepRevisions: 2 },
+    limits: { flushMaxRemovals: 5 },
+  });
+  try {
+    const { machine } = member;
+    await member.writes.write(Array.from({ length: 20 }, anyPut), { deadlineMs: soon(), forward: false });
+    await expect.poll(() => machine.store.compactedRevision, { timeout: 10_000 }).toBeGreaterThan(0n);
+    await expect.poll(() => machine.store.compactionPending, { timeout: 10_000 }).toBe(false);
+    await expect.poll(() => machine.store.overlay.bytes, { timeout: 10_000 }).toBe(0);
   } finally {
     await close();
   }

@@ -127,15 +127,22 @@ export class StateMachine {
 
   /** The time at which `tick` has work. The end of a flush calls `flushed` instead. */
   dueMs(nowMs: number): number {
-    const { flushIntervalMs, limits } = this.#parts;
+    const { limits } = this.#parts;
     if (this.#flushing !== undefined || this.#paused) return Number.POSITIVE_INFINITY;
     if (this.#removesHistory) return nowMs + limits.tickMs;
-    return this.#dirtySinceMs === undefined ? Number.POSITIVE_INFINITY : this.#dirtySinceMs + flushIntervalMs;
+    return this.#dirtySinceMs === undefined ? Number.POSITIVE_INFINITY : this.#dirtySinceMs + this.#waitMs;
+  }
+
+  /** How long changes wait for a flush. Each flush removes little history, so a long interval would keep a store full. */
+  get #waitMs(): number {
+    const { flushIntervalMs, limits } = this.#parts;
+    const hasRemovals = this.#removalsLeft < limits.flushMaxRemovals;
+    return hasRemovals ? Math.min(flushIntervalMs, limits.removalFlushMaxMs) : flushIntervalMs;
   }
 
   /** Starts a flush if there are enough changes or they have waited long enough, and removes some compacted history. */
   tick(nowMs: number): void {
-    const { flushBytes, flushIntervalMs, limits } = this.#parts;
+    const { flushBytes, limits } = this.#parts;
     if (this.#flushing !== undefined || this.#paused) return;
     if (this.#removesHistory) {
       const maxRecords = Math.min(limits.scanStepMaxKeys, this.#removalsLeft);
@@ -144,11 +151,9 @@ export class StateMachine {
       this.#dirtySinceMs ??= nowMs;
     }
     if (this.#dirtySinceMs === undefined) return;
-    const due =
-      this.#applier.overlayFull ||
-      nowMs - this.#dirtySinceMs >= flushIntervalMs ||
-      this.store.overlay.activeBytes >= flushBytes();
-    if (due) void this.#startFlush();
+    // A full overlay stops applying, so it never reaches a larger `flushBytes`.
+    const isEnough = this.store.overlay.activeBytes >= flushBytes() || this.#applier.overlayFull;
+    if (isEnough || nowMs - this.#dirtySinceMs >= this.#waitMs) void this.#startFlush();
   }
 
   /** Writes everything to disk. No more is written until `reload`. */
