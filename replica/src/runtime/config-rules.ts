@@ -3,6 +3,8 @@ import type { ReplicaConfig } from "./config.ts";
 import { KIB, MIB } from "./setting-types.ts";
 
 const SILENCE_MAX_MS = 30_000;
+/** Members send their highest cluster version as a uint32. */
+const CLUSTER_VERSION_FIELD_MAX = 2 ** 32 - 1;
 
 /**
  * Whether the advertised URL is only the default for a listening address without a host. A URL such as
@@ -65,6 +67,11 @@ export function brokenRules(config: ReplicaConfig): string[] {
     [
       config.inflightMaxBytes >= config.requestMaxBytes,
       "--inflight-max-bytes must be at least --request-max-bytes, otherwise large requests are always refused",
+    ],
+    [config.responseMaxBytes >= 1, "--response-max-bytes must be at least 1, otherwise all range reads fail"],
+    [
+      config.clusterVersionMax <= CLUSTER_VERSION_FIELD_MAX,
+      `--cluster-version-max must be at most ${CLUSTER_VERSION_FIELD_MAX}: for no limit, give 0`,
     ],
     [config.batchMaxOperations >= 1, "--batch-max-operations must be at least 1"],
     [config.txnMaxOperations >= 1, "--txn-max-operations must be at least 1"],

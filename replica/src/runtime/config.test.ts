@@ -167,6 +167,8 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ clientListen: "4001" }, /--client-listen: give host:port/],
     [{ clientListen: "127.0.0.1:99999" }, /--client-listen: a port is at most 65535/],
     [{ diskDeadlineMs: "3000000000" }, /--disk-deadline-ms/],
+    [{ responseMaxBytes: "0" }, /--response-max-bytes must be at least 1/],
+    [{ clusterVersionMax: "9999999999" }, /--cluster-version-max must be at most 4294967295: .* 0/],
     [{ connectionsMax: "0" }, /--connections-max must be at least 1/],
     [{ etcdApi: "false", etcdListen: "127.0.0.1:2379" }, /--etcd-listen .* --etcd-api switches off/],
     [{ inflightMaxRequests: "0" }, /--inflight-max-requests must be at least 1/],
