@@ -107,6 +107,8 @@ const leaveMostMs = 1000;
 const maxHeaderBytes = 16 * 1024;
 /** Callers hold back further streams until others end. The limit on requests is in Admission. */
 const maxConcurrentStreams = 4096;
+/** Node.js keeps the options of an HTTP/2 server in 32 bits, so a larger one may become 0. */
+const http2OptionMax = 2 ** 32 - 1;
 const streamWindowBytes = 1024 * 1024;
 
 /** State of a server that accepts no new connections. */
@@ -311,7 +313,7 @@ class Server {
    * second later. Above this limit, the connection is closed with the calls of everyone who shares it.
    */
   get #resetsMax(): number {
-    return Math.max(maxConcurrentStreams, this.#options.limits.inflightMaxRequests);
+    return Math.min(http2OptionMax, Math.max(maxConcurrentStreams, this.#options.limits.inflightMaxRequests));
   }
 
   #createPort(fast: readonly FastHandler[]): Http2Port {
@@ -333,7 +335,7 @@ class Server {
   #createHttp2(): Http2Server {
     const { inflightMaxBytes } = this.#options.limits;
     const server = createHttp2Server({
-      maxSessionMemory: Math.max(64, Math.ceil(inflightMaxBytes / (1024 * 1024))),
+      maxSessionMemory: Math.min(http2OptionMax, Math.max(64, Math.ceil(inflightMaxBytes / (1024 * 1024)))),
       streamResetBurst: this.#resetsMax,
       streamResetRate: this.#resetsMax,
       settings: {

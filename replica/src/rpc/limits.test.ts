@@ -39,6 +39,20 @@ function closedByServer(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.once("close", () => resolve()));
 }
 
+it.each([2 ** 52, Number.MAX_SAFE_INTEGER])(
+  "limits of %d requests and bytes act as no limits",
+  async (most) => {
+    harness = await startHarness({ limits: { inflightMaxRequests: most, inflightMaxBytes: most } });
+    const transport = createConnectTransport({
+      baseUrl: harness.baseUrl,
+      httpVersion: "2",
+      useBinaryFormat: false,
+    });
+    await expect(createClient(KvService, transport).put({ key })).resolves.toBeDefined();
+    expect(await answersAfterCancelled(harness.port, 10)).toBe(true);
+  },
+);
+
 it("a connection stays open after many cancelled calls", async () => {
   harness = await startHarness();
   expect(await answersAfterCancelled(harness.port, 3000)).toBe(true);
