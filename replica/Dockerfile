@@ -1,4 +1,4 @@
-# rstore replica. Built from what `npm run build` compiled: see operator/scripts/image.ts, or by hand
+# rstore replica. Built from what `npm run build` compiled: see operator/scripts/image.ts, or on Linux
 #   npm ci && npm run build && docker build -f replica/Dockerfile -t rstore-replica:dev .
 ARG BASE_IMAGE=docker.io/library/node:26-slim
 FROM ${BASE_IMAGE}
@@ -11,7 +11,10 @@ LABEL org.opencontainers.image.title="rstore replica" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
 
-COPY replica/dist/*.js replica/dist/lmdb.node replica/dist/package.json /app/
+COPY replica/dist/*.js replica/dist/package.json /app/
+# The native module must be the one for the image's platform. The default is the one for the machine that compiled.
+ARG LMDB=replica/dist/lmdb.node
+COPY ${LMDB} /app/lmdb.node
 # `kubectl exec POD -- rstore status`
 COPY client/dist/*.js /app/cli/
 COPY client/bin/rstore-in-image.js /usr/local/bin/rstore

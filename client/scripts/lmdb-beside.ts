@@ -1,12 +1,10 @@
-import { copyFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { Plugin } from "esbuild";
+import { copyLmdbModule } from "./lmdb-module.ts";
 
 /**
  * lmdb looks for its native module in node_modules when it is loaded. A bundle has the module as `lmdb.node` in its own
- * folder. It is the build for this machine's platform with glibc. It uses Node-API and therefore works with every
- * version of Node.
+ * folder. It is the build for this machine's platform.
  */
 export function lmdbBeside(folder: string): Plugin {
   return {
@@ -21,13 +19,9 @@ export function lmdbBeside(folder: string): Plugin {
           'import { createRequire } from "node:module";' +
           'export default () => createRequire(import.meta.url)("./lmdb.node");',
       }));
-      build.onEnd(() => {
-        const require = createRequire(import.meta.url);
-        const prebuilt = `@lmdb/lmdb-${process.platform}-${process.arch}`;
-        const fromLmdb = createRequire(require.resolve("lmdb"));
-        const native = join(dirname(fromLmdb.resolve(`${prebuilt}/package.json`)), "node.napi.glibc.node");
-        copyFileSync(native, join(folder, "lmdb.node"));
-      });
+      build.onEnd(() =>
+        copyLmdbModule({ os: process.platform, cpu: process.arch }, join(folder, "lmdb.node")),
+      );
     },
   };
 }

@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Command, InvalidArgumentError } from "commander";
+import { copyLmdbModule } from "../../client/scripts/lmdb-module.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
@@ -14,12 +15,19 @@ const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 const images = ["replica", "operator"] as const;
 const builders = ["docker", "podman", "buildah"] as const;
 type Builder = (typeof builders)[number];
+/** Docker's names of processors, and those of Node.js. */
+const cpuNames: Readonly<Record<string, string>> = { amd64: "x64", x86_64: "x64", aarch64: "arm64" };
 
 const options = new Command("npm run image --")
   .description("Builds the images rstore-replica and rstore-operator from the sources of this checkout.")
   .option("--tag <tag>", "tag of both images", version)
   .option("--registry <prefix>", "put before the names, such as registry.example/team", "")
-  .option("--base-image <image>", "a Node.js image with glibc", "docker.io/library/node:26-slim")
+  .option(
+    "--base-image <image>",
+    "a Node.js image with glibc 2.34 or newer",
+    "docker.io/library/node:26-slim",
+  )
+  .option("--platform <platform>", "linux/amd64 or linux/arm64 (default: that of the builder)", platformOf)
   .option("--archives <folder>", "also write docker archives there, for `kind load image-archive`")
   .option("--builder <name>", `one of ${builders.join(", ")} (default: the first that is there)`, builderOf)
   .option("--no-pull", "use the base image that is there, without asking its registry")
@@ -28,6 +36,7 @@ const options = new Command("npm run image --")
     tag: string;
     registry: string;
     baseImage: string;
+    platform?: string;
     archives?: string;
     builder?: Builder;
     pull: boolean;
@@ -37,6 +46,30 @@ function builderOf(name: string): Builder {
   const builder = builders.find((candidate) => candidate === name);
   if (builder === undefined) throw new InvalidArgumentError(`it is one of ${builders.join(", ")}`);
   return builder;
+}
+
+function platformOf(text: string): string {
+  if (!/^linux\/(amd64|arm64)$/.test(text))
+    throw new InvalidArgumentError("it is linux/amd64 or linux/arm64");
+  return text;
+}
+
+/** The processor of the images, as Node.js names it. The builder may run in a virtual machine or on another host. */
+function cpuOfImages(builder: Builder): string {
+  const platform =
+    options.platform ?? (builder === "docker" ? process.env.DOCKER_DEFAULT_PLATFORM : undefined);
+  const cpu = platform?.split("/")[1] ?? cpuOfBuilder(builder);
+  return cpuNames[cpu] ?? cpu;
+}
+
+function cpuOfBuilder(builder: Builder): string {
+  if (builder === "buildah") return process.arch;
+  const question =
+    builder === "docker"
+      ? ["version", "--format", "{{.Server.Arch}}"]
+      : ["info", "--format", "{{.Host.Arch}}"];
+  const { status, stdout } = spawnSync(builder, question, { encoding: "utf8" });
+  return status === 0 ? stdout.trim() : process.arch;
 }
 
 function isThere(builder: Builder): boolean {
@@ -59,13 +92,15 @@ function revision(): string {
   return result.status === 0 ? result.stdout.trim() : "unknown";
 }
 
-function buildImage(builder: Builder, name: string, image: string): void {
-  const { baseImage, pull } = options;
+function buildImage(builder: Builder, name: string, image: string, lmdb: string): void {
+  const { baseImage, platform, pull } = options;
   run(
     builder,
     ...(builder === "buildah" ? ["bud"] : ["build"]),
     ...(pull || builder === "docker" ? [] : ["--pull=never"]),
+    ...(platform === undefined ? [] : ["--platform", platform]),
     ...["--build-arg", `BASE_IMAGE=${baseImage}`],
+    ...(name === "replica" ? ["--build-arg", `LMDB=${lmdb}`] : []),
     ...["--build-arg", `VERSION=${version}`, "--build-arg", `REVISION=${revision()}`],
     ...["--file", `${name}/Dockerfile`, "--tag", image, "."],
   );
@@ -86,11 +121,14 @@ if (builder === undefined) {
 const registry = options.registry === "" && builder === "podman" ? "docker.io/library" : options.registry;
 const prefix = registry === "" ? "" : `${registry.replace(/\/$/, "")}/`;
 run("npm", "run", "build");
+const cpu = cpuOfImages(builder);
+const lmdb = `replica/dist/lmdb-linux-${cpu}.node`;
+copyLmdbModule({ os: "linux", cpu }, join(root, lmdb));
 const archives =
   options.archives === undefined ? undefined : resolve(process.env.INIT_CWD ?? root, options.archives);
 if (archives !== undefined) mkdirSync(archives, { recursive: true });
 for (const name of images) {
   const image = `${prefix}rstore-${name}:${options.tag}`;
-  buildImage(builder, name, image);
+  buildImage(builder, name, image, lmdb);
   if (archives !== undefined) writeArchive(builder, image, join(archives, `rstore-${name}.tar`));
 }

@@ -386,7 +386,7 @@ export const folders: readonly Folder[] = [
   },
   { name: "charts/monitoring", imports: [] },
   { name: "charts/scripts", imports: ["charts/monitoring"] },
-  { name: "operator/scripts", imports: ["operator/src/api"] },
+  { name: "operator/scripts", imports: ["operator/src/api", "client/scripts/lmdb-module.ts"] },
 
   // Programs of others: they know only the client library.
   { name: "examples", imports: ["client/src/index.ts"] },

@@ -1,0 +1,92 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { copyLmdbModule } from "../../client/scripts/lmdb-module.ts";
+import { readRepositoryFile, repositoryRoot } from "../architecture/source-tree.ts";
+import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
+
+let folder: string;
+beforeEach(() => {
+  folder = scratchDirectory("platforms");
+});
+afterEach(() => removeScratch(folder));
+
+/** Reads the header of an ELF or Mach-O file. */
+function platformOf(file: string): string {
+  const header = readFileSync(file);
+  if (header.readUInt32LE(0) === 0xfeedfacf) return "macOS";
+  const processors: Record<number, string> = { 62: "linux/amd64", 183: "linux/arm64" };
+  return processors[header.readUInt16LE(18)] ?? "unknown";
+}
+
+describe("lmdb's native module", { timeout: 300_000 }, () => {
+  it("is found for a build on macOS", () => {
+    copyLmdbModule({ os: "darwin", cpu: "arm64" }, join(folder, "lmdb.node"));
+    expect(platformOf(join(folder, "lmdb.node"))).toBe("macOS");
+  });
+
+  it("is refused for a platform that has none", () => {
+    expect(() => copyLmdbModule({ os: "linux", cpu: "s390x" }, join(folder, "lmdb.node"))).toThrow(
+      "there is no package @lmdb/lmdb-linux-s390x",
+    );
+  });
+
+  it.each([
+    { engine: "amd64", flags: [], preferred: "", platform: "linux/amd64" },
+    { engine: "arm64", flags: [], preferred: "", platform: "linux/arm64" },
+    { engine: "arm64", flags: [], preferred: "linux/x86_64", platform: "linux/amd64" },
+    {
+      engine: "amd64",
+      flags: ["--platform", "linux/arm64"],
+      preferred: "linux/amd64",
+      platform: "linux/arm64",
+    },
+  ])("is that of $platform in an image: Docker on $engine, default $preferred, flags $flags", (given) => {
+    const script = (name: string, text: string) =>
+      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    script("docker", `[ "$1" != version ] || echo ${given.engine}`);
+    // A build would replace programs that other tests run.
+    script("npm", `[ "$1" = run ] || PATH="\${PATH#*:}" exec npm "$@"`);
+    mkdirSync(join(repositoryRoot, "replica/dist"), { recursive: true });
+    const PATH = folder + delimiter + process.env.PATH;
+    const output = execFileSync(process.execPath, ["operator/scripts/image.ts", ...given.flags], {
+      cwd: repositoryRoot,
+      env: { ...process.env, PATH, DOCKER_DEFAULT_PLATFORM: given.preferred },
+      encoding: "utf8",
+    });
+
+    const native = join(repositoryRoot, /--build-arg LMDB=(\S+)/.exec(output)![1]!);
+    onTestFinished(() => rmSync(native));
+    expect(platformOf(native)).toBe(given.platform);
+    expect(output).toContain(["$ docker build", ...given.flags, "--build-arg"].join(" "));
+  });
+});
+
+const notLinux = process.platform !== "linux" && "they need Linux";
+
+describe.skipIf(announced(notLinux))("the README names what the programs need of a system", () => {
+  const readme = readRepositoryFile("README.md");
+  const binaries = () => {
+    copyLmdbModule({ os: "linux", cpu: process.arch }, join(folder, "lmdb.node"));
+    return [process.execPath, join(folder, "lmdb.node")];
+  };
+
+  it("the libraries that Node.js 20 does not need", () => {
+    const ofEveryNode = ["libc", "libdl", "libgcc_s", "libm", "libpthread", "libstdc++"];
+    const listed = execFileSync("ldd", binaries(), { encoding: "utf8" });
+    const needed = [...listed.matchAll(/^\s(lib.+?)\.so/gm)].map(([, name]) => name!);
+    expect(needed).toContain("libc");
+    expect(needed.filter((name) => !ofEveryNode.includes(name) && !readme.includes(name))).toEqual([]);
+  });
+
+  it("the version of glibc", () => {
+    const minors = binaries().flatMap((file) =>
+      [...readFileSync(file, "latin1").matchAll(/\0GLIBC_2\.(\d+)(?=\0)/g)].map(([, minor]) => Number(minor)),
+    );
+    const named = Number(/glibc 2\.(\d+) or newer/.exec(readme)?.[1]);
+    expect(minors).not.toEqual([]);
+    expect(named).toBeGreaterThanOrEqual(Math.max(...minors));
+  });
+});
