@@ -1,6 +1,14 @@
 import type { Timing } from "../timing.ts";
 import type { Alert } from "./alert.ts";
-import { aReplica, byReplica, byStore, ofReplicas, replicaLabels } from "./series.ts";
+import {
+  aReplica,
+  byReplica,
+  byStore,
+  exitCode,
+  ofReplicas,
+  replicaLabels,
+  replicasOfPods,
+} from "./series.ts";
 
 const gi = 1024 ** 3;
 
@@ -48,24 +56,53 @@ export function diskAlerts(timing: Timing): Alert[] {
       fires: [{ series: available(1), at: "20m", labels: replicaLabels(0), value: "90%" }],
       quiet: [{ series: available(2), at: "20m" }],
     },
-    {
-      name: "RstoreDiskFull",
-      severity: "critical",
-      expr: 'max by (namespace, store, replica, kind) (rstore_replica_problem{kind=~"disk-low|disk-full"}) == 1',
-      for: timing.duration("1m"),
-      summary: `The disk of ${aReplica} is full`,
-      description:
-        `${aReplica} reports {{ $labels.kind }}: puts are refused. When nothing can be appended any more, the replica ` +
-        "ends with code 76.",
-      fires: ["disk-low", "disk-full"].map((kind) => ({
+    diskFull(timing),
+    diskStalled(timing),
+  ];
+}
+
+function diskFull(timing: Timing): Alert {
+  const waiting = "kube_pod_container_status_waiting_reason";
+  const loops = `max_over_time(${waiting}{container="replica",reason="CrashLoopBackOff"}[${timing.duration("5m")}])`;
+  const cannotStart =
+    `${replicasOfPods(`${exitCode}{container="replica"} == 76 and on (namespace, pod) ${loops}`)} ` +
+    "unless on (namespace, store, replica) rstore_replica_ready == 1";
+  const pod = 'namespace="shop",pod="carts-0",container="replica"';
+  const crashes = (code: number, backOff: string, ready = "stale") => ({
+    [`${exitCode}{${pod}}`]: `${code}x60`,
+    [`${waiting}{${pod},reason="CrashLoopBackOff"}`]: backOff,
+    ...ofReplicas("up", ["0x60"], ',job="rstore"'),
+    ...ofReplicas("rstore_replica_ready", [ready]),
+  });
+  return {
+    name: "RstoreDiskFull",
+    severity: "critical",
+    // A replica that has ended for lack of room reports nothing, and the alert must not end with it.
+    expr:
+      'max by (namespace, store, replica, kind) (rstore_replica_problem{kind=~"disk-low|disk-full"}) == 1 ' +
+      `or on (namespace, store, replica) label_replace(${cannotStart}, "kind", "disk-full", "", "")`,
+    for: timing.duration("1m"),
+    summary: `The disk of ${aReplica} is full`,
+    description:
+      `${aReplica} reports {{ $labels.kind }}: puts are refused. When nothing can be appended any more, the replica ` +
+      "ends with code 76.",
+    fires: [
+      ...["disk-low", "disk-full"].map((kind) => ({
         series: problem(kind, "1x60"),
         at: "5m",
         labels: { ...replicaLabels(0), kind },
       })),
-      quiet: [{ series: problem("quota", "1x60"), at: "5m" }],
-    },
-    diskStalled(timing),
-  ];
+      { series: crashes(76, "1x8 stale"), at: "10m", labels: { ...replicaLabels(0), kind: "disk-full" } },
+    ],
+    quiet: [
+      { series: problem("quota", "1x60"), at: "5m" },
+      { series: crashes(64, "1x60"), at: "10m" },
+      // It has room again.
+      { series: crashes(76, "1x8 stale", "_x9 1x20"), at: "10m" },
+      // Its node is lost, long after the disk was full.
+      { series: crashes(76, "1x8 stale"), at: "30m" },
+    ],
+  };
 }
 
 function diskStalled(timing: Timing): Alert {

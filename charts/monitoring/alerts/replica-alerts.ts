@@ -5,9 +5,11 @@ import {
   aStore,
   byReplica,
   byStore,
+  exitCode,
   ofReplicas,
   ofStore,
   replicaLabels,
+  replicasOfPods,
   storeLabels,
 } from "./series.ts";
 
@@ -25,6 +27,7 @@ export function replicaAlerts(timing: Timing): Alert[] {
     storeFetchedAgain(timing),
     memoryNearLimit(timing),
     certificateExpires(timing),
+    certificateProblem(timing),
   ];
 }
 
@@ -82,18 +85,14 @@ function replicaRestarts(timing: Timing): Alert {
   };
 }
 
-const exitCode = "kube_pod_container_status_last_terminated_exitcode";
-
 /**
  * Replicas whose last process ended with one of these codes. The pod keeps the code: a replica that has served for an
  * hour since is healthy again.
  */
 function exitedWith(codes: readonly number[], timing: Timing): string {
   const exited = codes.map((code) => `${exitCode}{container="replica"} == ${code}`).join(" or ");
-  // kube-state-metrics knows the pod and not the store.
   return (
-    `max ${byReplica} (label_replace(${exited}, "replica", "$1", "pod", "(.+)") ` +
-    `* on (namespace, replica) group_left (store) max ${byReplica} (${up} * 0 + 1)) ` +
+    `${replicasOfPods(exited)} ` +
     `unless ${onReplica} (min_over_time(${ready}[${timing.duration("1h")}]) == 1 and ${onReplica} ` +
     `time() - ${started} > ${timing.horizonSeconds("1h")})`
   );
@@ -214,5 +213,24 @@ function certificateExpires(timing: Timing): Alert {
       },
     ],
     quiet: [{ series: { ...endsAfter(22, "members"), ...endsAfter(89, "clients") }, at: "30m" }],
+  };
+}
+
+function certificateProblem(timing: Timing): Alert {
+  return {
+    name: "RstoreCertificateProblem",
+    severity: "warning",
+    expr: `max ${byReplica} (rstore_replica_problem{kind="certificate"}) == 1`,
+    // Certificate, key and authority may be replaced one after the other.
+    for: timing.duration("10m"),
+    summary: `${aReplica} has a problem with a TLS certificate`,
+    description:
+      `${aReplica} can't use the new files of a TLS certificate, or callers refuse its certificate or will soon. ` +
+      "Correct the files before it restarts: it may not start with them.",
+    fires: [{ series: problem("certificate"), at: "15m", labels: replicaLabels(0) }],
+    quiet: [
+      { series: ofReplicas("rstore_replica_problem", ["1x8 0x20"], ',kind="certificate"'), at: "12m" },
+      { series: problem("not-caught-up"), at: "15m" },
+    ],
   };
 }

@@ -18,6 +18,17 @@ export const aReplica = `${inNamespace}{{ $labels.replica }}`;
 export const byStore = "by (namespace, store)";
 export const byReplica = "by (namespace, store, replica)";
 
+/** From kube-state-metrics. A pod keeps the code until its process ends again. */
+export const exitCode = "kube_pod_container_status_last_terminated_exitcode";
+
+/** Gives series of kube-state-metrics, which knows the pod and not the store, the labels of a replica. */
+export function replicasOfPods(series: string): string {
+  return (
+    `max ${byReplica} (label_replace(${series}, "replica", "$1", "pod", "(.+)") ` +
+    `* on (namespace, replica) group_left (store) max ${byReplica} (up{job="rstore"} * 0 + 1))`
+  );
+}
+
 /** One series of the store as a whole. */
 export function ofStore(metric: string, values: string, more = ""): Record<string, string> {
   return { [`${metric}{${testStore}${more}}`]: values };

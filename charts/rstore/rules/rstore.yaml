@@ -198,6 +198,15 @@ groups:
           summary: A TLS certificate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} expires
           description: The certificate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} for {{ $labels.port }} is valid for another {{ $value | humanizeDuration }}. Without a new one, its connections end.
           runbook: docs/runbooks/replicas.md#rstorecertificateexpires
+      - alert: RstoreCertificateProblem
+        expr: max by (namespace, store, replica) (rstore_replica_problem{kind="certificate"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has a problem with a TLS certificate"
+          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} can't use the new files of a TLS certificate, or callers refuse its certificate or will soon. Correct the files before it restarts: it may not start with them."
+          runbook: docs/runbooks/replicas.md#rstorecertificateproblem
   - name: rstore.disks
     rules:
       - alert: RstoreQuotaNearlyUsed
@@ -228,7 +237,7 @@ groups:
           description: "{{ $value | humanizePercentage }} of the disk of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} is used."
           runbook: docs/runbooks/disks.md#rstoredisknearlyfull
       - alert: RstoreDiskFull
-        expr: max by (namespace, store, replica, kind) (rstore_replica_problem{kind=~"disk-low|disk-full"}) == 1
+        expr: max by (namespace, store, replica, kind) (rstore_replica_problem{kind=~"disk-low|disk-full"}) == 1 or on (namespace, store, replica) label_replace(max by (namespace, store, replica) (label_replace(kube_pod_container_status_last_terminated_exitcode{container="replica"} == 76 and on (namespace, pod) max_over_time(kube_pod_container_status_waiting_reason{container="replica",reason="CrashLoopBackOff"}[5m]), "replica", "$1", "pod", "(.+)") * on (namespace, replica) group_left (store) max by (namespace, store, replica) (up{job="rstore"} * 0 + 1)) unless on (namespace, store, replica) rstore_replica_ready == 1, "kind", "disk-full", "", "")
         for: 1m
         labels:
           severity: critical
