@@ -5,7 +5,7 @@ import type { Finding } from "../plan/outcome.ts";
 import type { Plan } from "../plan/plan.ts";
 import { majority } from "../plan/quorum-guard.ts";
 import { describeSlots } from "../plan/slots.ts";
-import { recordedVoters, reportedId, type View } from "../plan/view.ts";
+import { clusterIdsOf, recordedVoters, reportedId, type View } from "../plan/view.ts";
 
 interface Verdict {
   readonly status: ConditionStatus;
@@ -57,17 +57,7 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
     const message = `${voters.filter(({ id }) => live.has(id)).length} of ${voters.length} voters are alive and caught up`;
     return { status: "True", reason: "Serving", message };
   }
-  if (input.status.clusterId === undefined) {
-    const cause =
-      findings.find(({ level }) => level === "trouble") ??
-      findings.find(
-        ({ level, reason }) => level !== "hint" && reason !== "Bootstrapping" && reason !== "MemberStarting",
-      );
-    const message = `the cluster is not bootstrapped yet${cause === undefined ? "" : `: ${cause.message}`}`;
-    // Shown in Available, where people look first.
-    const reason = cause?.level === "trouble" ? cause.reason : "NotFounded";
-    return { status: "False", reason, message };
-  }
+  if (input.status.clusterId === undefined) return notFoundedVerdict(view, findings);
   // The latched change may have replaced the voters.
   if (input.status.change?.kind === "ChangeMembership") return notObserved;
   const known = recordedVoters(view);
@@ -78,6 +68,25 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
     return { status: "False", reason: "NoQuorum", message };
   }
   return notObservedVerdict(view);
+}
+
+/** Findings that don't explain why a store has not begun to serve. */
+const noCauses: readonly Reason[] = ["Bootstrapping", "MemberStarting", "VolumesTooSmall", "TwoBudgets"];
+
+function notFoundedVerdict(view: View, findings: readonly Finding[]): Verdict {
+  const causes = findings.filter(({ level, reason }) => level !== "hint" && !noCauses.includes(reason));
+  const cause = causes.find(({ level }) => level === "trouble") ?? causes[0];
+  const state = hasEarlierCluster(view)
+    ? "the cluster on the disks is not adopted yet"
+    : "the cluster is not bootstrapped yet";
+  // Shown in Available, where people look first.
+  const reason = cause?.level === "trouble" ? cause.reason : "NotFounded";
+  return { status: "False", reason, message: cause === undefined ? state : `${state}: ${cause.message}` };
+}
+
+/** Whether a disk has a cluster that this resource did not bootstrap. People delete claims that they take for empty. */
+function hasEarlierCluster({ input }: View): boolean {
+  return input.status.bootstrap === undefined && clusterIdsOf(input).length > 0;
 }
 
 /** Names the nodes that are out of reach with their voters, since nothing else may explain the silence. */
@@ -148,7 +157,8 @@ function degradation(view: View, findings: readonly Finding[], available: Verdic
     return available.status === "False" ? { ...available, status: "True" } : available;
   }
   if (configuration === undefined) {
-    return { status: "False", reason: "NotFounded", message: "there are no members yet" };
+    const message = hasEarlierCluster(view) ? "the members are not known yet" : "there are no members yet";
+    return { status: "False", reason: "NotFounded", message };
   }
   // During a rolling change pods are unready one after another, which is no problem of its own.
   const cause = findings.some(({ reason }) => reason === "Rolling") ? "Rolling" : "MembersNotReady";

@@ -11,7 +11,7 @@ const available = {
   Serving: { meaning: "A majority of the voters answers. Reads and writes are served." },
   NotFounded: {
     meaning:
-      "The store has no cluster yet. If something prevents it, `Available` has that reason of `Degraded` instead. (Also a reason of `Degraded`, with status False.)",
+      "The store has no cluster yet, or has not adopted the one on its volumes. If something prevents it, `Available` has that reason of `Degraded` instead. (Also a reason of `Degraded`, with status False.)",
     action: "`Progressing` says what the operator waits for.",
   },
   NoQuorum: {

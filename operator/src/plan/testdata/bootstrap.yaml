@@ -190,9 +190,9 @@ steps:
   - "startSlot 1 # the disk in this slot has to be checked before a cluster is bootstrapped"
   - "startSlot 2 # the disk in this slot has to be checked before a cluster is bootstrapped"
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
-  Degraded: "False NotFounded: there are no members yet"
+  Degraded: "False NotFounded: the members are not known yet"
 ---
 title: "kept claims: the cluster is adopted once its leader has reported the members"
 given:
@@ -267,7 +267,7 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NoQuorum: the cluster is not bootstrapped yet: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, and only then delete the resource and its claims"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, and only then delete the resource and its claims"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True NoQuorum: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, and only then delete the resource and its claims"
 ---
@@ -281,9 +281,9 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
-  Degraded: "False NotFounded: there are no members yet"
+  Degraded: "False NotFounded: the members are not known yet"
 ---
 title: "kept claims: a member that has answered only for a short time may still elect a leader"
 given:
@@ -295,9 +295,9 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
-  Degraded: "False NotFounded: there are no members yet"
+  Degraded: "False NotFounded: the members are not known yet"
 ---
 title: "kept claims: all disks have members that elect no leader: trouble"
 given:
@@ -309,7 +309,7 @@ given:
     - { says: leaderless c 300 }
 steps: []
 conditions:
-  Available: "False NoQuorum: the cluster is not bootstrapped yet: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True NoQuorum: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
 ---
@@ -323,7 +323,7 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NoQuorum: the cluster is not bootstrapped yet: all disks were checked, and none belongs to a member of the cluster: restore the original volumes, or delete the resource and its claims"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and none belongs to a member of the cluster: restore the original volumes, or delete the resource and its claims"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True NoQuorum: all disks were checked, and none belongs to a member of the cluster: restore the original volumes, or delete the resource and its claims"
 ---
@@ -337,7 +337,7 @@ given:
     - { says: 'silent 60', replica: CrashLoop }
 steps: []
 conditions:
-  Available: "False PodCrashLoop: the cluster is not bootstrapped yet: processes are not running: slot 2 (CrashLoop)"
+  Available: "False PodCrashLoop: the cluster on the disks is not adopted yet: processes are not running: slot 2 (CrashLoop)"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True PodCrashLoop: processes are not running: slot 2 (CrashLoop)"
 ---

@@ -410,7 +410,7 @@ steps:
   - "setTemplate h2 # members without a leader need the new template"
   - "restartSlot 0 pod-0 delete # slot 0 has an old template, with which no leader is elected"
 conditions:
-  Available: "False NoQuorum: the cluster is not bootstrapped yet: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members; no leader is elected: processes with an old template are being replaced, one at a time"
   Degraded: "True NoQuorum: all disks were checked, and the members in slots 0, 1, 2 can't elect a leader"
 ---
@@ -427,9 +427,9 @@ given:
     - { says: silent 5, replica: Starting }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members; members with an old template have no leader: after 300 s their processes are replaced, one at a time; waiting for slot 2 (Starting)"
-  Degraded: "False NotFounded: there are no members yet"
+  Degraded: "False NotFounded: the members are not known yet"
 ---
 title: "nothing is restarted during a bootstrap"
 given:

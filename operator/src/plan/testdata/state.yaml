@@ -8,7 +8,7 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False TwoClusters: the cluster is not bootstrapped yet: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
+  Available: "False TwoClusters: the cluster on the disks is not adopted yet: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
   Degraded: "True TwoClusters: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
 ---
 title: "a running store with a disk of another cluster: nothing is changed"
