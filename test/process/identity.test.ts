@@ -199,6 +199,25 @@ describe("a copied directory that is started while the original runs", () => {
   });
 });
 
+it("members find each other when each one comes back at the address of another", async () => {
+  const cluster = await clusterForTest(3);
+  const { replicas } = cluster;
+  await cluster.write("before", "the move");
+  await Promise.all(replicas.map((replica) => replica.stop()));
+  const dataDirs = replicas.map(({ dataDir }) => dataDir);
+  for (const dataDir of dataDirs) renameSync(dataDir, `${dataDir}.moved`);
+  for (const [at, dataDir] of dataDirs.entries()) renameSync(`${dataDirs.at(at - 1)}.moved`, dataDir);
+  await Promise.all(replicas.map((replica) => replica.start()));
+  const expected = await Promise.all(replicas.map(async (one) => `${await one.memberId()} ${one.peerUrl}`));
+  await eventually(
+    "the configuration has the new addresses",
+    async () =>
+      (await cluster.listMembers()).members.every(({ id, peerUrl }) => expected.includes(`${id} ${peerUrl}`)),
+    { timeoutMs: 60_000 },
+  );
+  await cluster.write("after", "the move");
+});
+
 describe("a member that restarts with other ports", () => {
   // The member with the shorter election timeout leads after the quorum was lost.
   it.each([

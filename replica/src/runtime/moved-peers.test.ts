@@ -15,8 +15,12 @@ it.each([
   expect(hasOtherScheme(recorded, told)).toBe(expected);
 });
 
-/** Returns the changes of the members that a leader proposes, which has heard member 2 and then reached it at `reachedAt`. */
-function changesAfter(heard: Pick<PeerHello, "peerUrl" | "clientUrl">, reachedAt: string): unknown[] {
+/** Returns the changes of the members that a leader proposes, which has heard member 2 and reached it at `reachedAt`. */
+function changesAfter(
+  heard: Pick<PeerHello, "peerUrl" | "clientUrl">,
+  reachedAt: string,
+  isReachedFirst = false,
+): unknown[] {
   const configuration = { voters: [2n], learners: [], outgoing: [] };
   const member = {
     isLeader: true,
@@ -28,8 +32,9 @@ function changesAfter(heard: Pick<PeerHello, "peerUrl" | "clientUrl">, reachedAt
   const parts = { member: () => member, clock, limits: {}, log: { record: () => {} } };
   const moved = new MovedPeers(parts as unknown as ConstructorParameters<typeof MovedPeers>[0]);
   vi.mocked(changeMembership).mockClear();
+  if (isReachedFirst) moved.reached(2n, reachedAt);
   moved.admitted({ from: 2n, ...heard } as PeerHello);
-  moved.reached(2n, reachedAt);
+  if (!isReachedFirst) moved.reached(2n, reachedAt);
   timers.shift()?.();
   return vi.mocked(changeMembership).mock.calls.flatMap(([, { target }]) => target);
 }
@@ -43,4 +48,10 @@ it("a new peer URL is recorded only if the member is reached there", () => {
   const heard = { peerUrl: "http://new:4101", clientUrl: "http://new:4001" };
   expect(changesAfter(heard, "http://10.0.0.2:4101")).toEqual([]);
   expect(changesAfter(heard, heard.peerUrl)).toMatchObject([heard]);
+});
+
+it("a new peer URL is recorded if the member was reached there before its first hello", () => {
+  const heard = { peerUrl: "http://new:4101", clientUrl: "http://new:4001" };
+  expect(changesAfter(heard, "http://b:4101", true)).toEqual([]);
+  expect(changesAfter(heard, heard.peerUrl, true)).toMatchObject([heard]);
 });

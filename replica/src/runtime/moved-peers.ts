@@ -27,6 +27,8 @@ export class MovedPeers {
   /** The addresses in the last admitted hello. */
   readonly #heard = new Map<MemberId, Addresses>();
   readonly #moved = new Map<MemberId, Addresses>();
+  /** Where peers were reached before their first hello. */
+  readonly #reachedAt = new Map<MemberId, string>();
   #isScheduled = false;
 
   constructor(parts: MovedPeersParts) {
@@ -39,13 +41,19 @@ export class MovedPeers {
     const [oldest] = this.#heard.keys();
     if (this.#heard.size >= rememberedPeersMax) this.#heard.delete(oldest!);
     this.#heard.set(from, { peerUrl, clientUrl });
-    if (this.#parts.member()?.record(from)?.peerUrl === peerUrl) this.#compare(from, { peerUrl, clientUrl });
+    const isConfirmed =
+      this.#parts.member()?.record(from)?.peerUrl === peerUrl || this.#reachedAt.get(from) === peerUrl;
+    this.#reachedAt.delete(from);
+    if (isConfirmed) this.#compare(from, { peerUrl, clientUrl });
   }
 
   reached(peer: MemberId, peerUrl: string): void {
     this.#moved.delete(peer);
     const heard = this.#heard.get(peer);
-    if (heard === undefined) return;
+    if (heard === undefined) {
+      this.#reachedAt.set(peer, peerUrl);
+      return;
+    }
     // A peer that has kept its URL may be reached at its IP address, and still have a new scheme for clients.
     const isKept = this.#parts.member()?.record(peer)?.peerUrl === heard.peerUrl;
     if (isKept || heard.peerUrl === peerUrl) this.#compare(peer, heard);

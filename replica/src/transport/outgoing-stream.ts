@@ -307,6 +307,7 @@ export class OutgoingStream {
     if (attempt.token !== undefined) log?.record("peer.lost", { peer: fields.peer, reason: fields.reason });
     this.#countFailure(attempt, error);
     if (attempt.token !== undefined && cause === "lost") links.lost(attempt.token);
+    if (error.refusal?.reason === "wrong-member") links.foundAt(error.refusal.memberId, attempt.address);
     if (error.refusal !== undefined) handler.refused(attempt.hello, error.refusal);
     // Messages that were written to an open stream may also be lost.
     if (attempt.token !== undefined || dropped > 0) handler.unreachable(peer);

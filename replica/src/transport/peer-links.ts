@@ -82,9 +82,18 @@ export class PeerLinks {
     return { peer, lossesBefore: this.#record(peer).losses };
   }
 
-  /** Further addresses of the peer, from its last admitted stream. */
+  /** Further addresses of the peer, from its last admitted stream or from {@link foundAt}. */
   heardAt(peer: MemberId): readonly string[] {
     return this.#records.get(peer)?.heardAt ?? [];
+  }
+
+  /**
+   * The peer answered at the address of another member. If all members have exchanged their addresses, no hello is
+   * admitted, and only these refusals tell where the peers are.
+   */
+  foundAt(peer: MemberId, peerUrl: string): void {
+    const record = this.#records.get(peer);
+    if (record?.heardAt.length === 0) record.heardAt = [peerUrl];
   }
 
   /**
