@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { build } from "esbuild";
+import { build, transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { FakeReplica } from "../src/testing/fake-replica.ts";
 
@@ -68,6 +68,29 @@ describe("the built package", { timeout: 120_000 }, () => {
       expect((await run(node, name, fake.url)).stdout).toBe("1 true not-applied\n");
     });
 
+    // The compiled `using` needs no syntax of its own, and a runtime may lack the symbols.
+    it.each([
+      ["with", ""],
+      [
+        "without",
+        "const own = Symbol; globalThis.Symbol = Object.assign((text) => own(text), { for: own.for, iterator: own.iterator, asyncIterator: own.asyncIterator, hasInstance: own.hasInstance, toStringTag: own.toStringTag });",
+      ],
+    ])("`using` closes a client in a runtime %s Symbol.dispose", async (_has, before) => {
+      const text = `
+        import "node:http2";
+        ${before}
+        const { Client } = await import("@rstore/client");
+        const clients = [0, 1].map(() => new Client({ endpoints: [process.argv[2]], discover: false }));
+        {
+          using first = clients[0];
+          await using second = clients[1];
+        }
+        for (const client of clients) console.log(await client.get("a").catch(({ reason }) => reason));`;
+      const { code } = await transform(text, { target: "node20" });
+      writeFileSync(join(project, "using.js"), code);
+      expect((await run(node, "using.js", fake.url)).stdout).toBe("closed\nclosed\n");
+    });
+
     it("the command line reads and writes", async () => {
       const rstore = (...args: string[]) =>
         run(node, "node_modules/.bin/rstore", "--endpoints", fake.url, ...args);
@@ -98,6 +121,19 @@ describe("the built package", { timeout: 120_000 }, () => {
     const text = `import { Client } from "${folder}"; export const closed: string = new Client({ endpoints: [] }).close();`;
     const options = ["--module", "esnext", "--moduleResolution", "bundler"];
     expect(await compile({ "old.ts": text }, ...options)).toMatch(/^old\.ts\S+ error TS2322/);
+  });
+
+  it("has types for `using`, which also compile without the library esnext.disposable", async () => {
+    const load = `import { acquireLock, Client, PrefixCache } from "@rstore/client/browser";`;
+    const using = `${load}
+      await using client = new Client({ endpoints: [] });
+      await using lease = await client.lease();
+      await using lock = await acquireLock(client, "a");
+      using watch = client.watch({ key: "a" });
+      using cache = await PrefixCache.open(client);`;
+    const withLib = (lib: string) => ["--module", "nodenext", "--types", "", "--lib", lib];
+    expect(await compile({ "using.ts": using }, ...withLib("es2022,dom,esnext.disposable"))).toBe("");
+    expect(await compile({ "plain.ts": load }, ...withLib("es2022,dom"))).toBe("");
   });
 
   it("has a browser bundle without modules of Node.js", async () => {

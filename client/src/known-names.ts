@@ -28,6 +28,7 @@ type OperationNames<Operation extends { readonly type: string }> = {
 
 const call: Names<CallOptions> = { timeoutMs: true, requestId: true, signal: true };
 const target: Names<KeyTarget> = { key: true, rangeEnd: true, toEnd: true, prefix: true };
+const lock: Names<LockOptions> = { ttlMs: true, waitMs: true, signal: true };
 const selection = { key: true, rangeEnd: true, prefix: true } as const;
 
 /** The options of writes contain the operation's own fields if they come from a batch. */
@@ -78,7 +79,8 @@ const others = {
     signal: true,
   } satisfies Names<TransactOptions>,
   "the options of lease": { ...call, ttlMs: true } satisfies Names<LeaseOptions>,
-  "the options of withLock": { ttlMs: true, waitMs: true, signal: true } satisfies Names<LockOptions>,
+  "the options of withLock": lock,
+  "the options of acquireLock": lock,
   "the options of lead": { value: true, ttlMs: true, signal: true } satisfies Names<ElectionOptions>,
   "the options of leaders": { signal: true },
   "the options of take": { ttlMs: true, signal: true } satisfies Names<TurnOptions>,

@@ -2,6 +2,7 @@ import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { invalidField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
+import { asyncDispose } from "./disposal.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
 import { revokeAdvice } from "./retry.ts";
@@ -54,6 +55,14 @@ export class Lease {
   /** Ends the lease and deletes its keys. */
   async revoke(options: CallOptions = {}): Promise<void> {
     await this.#leases.revoke(this, options);
+  }
+
+  /**
+   * For `await using`: revokes the lease. If that fails, the lease ends after its TTL. Nothing is thrown, because the
+   * error would replace the result or the error of the block.
+   */
+  async [asyncDispose](): Promise<void> {
+    await this.revoke().catch(() => {});
   }
 
   /** @internal Extends the lease until `endsMs` on the clock of performance.now(). */

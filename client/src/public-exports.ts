@@ -7,7 +7,7 @@ export type { Lease } from "./leases.ts";
 export { type CacheOptions, PrefixCache } from "./recipes/cache.ts";
 export { type ElectionOptions, lead, leaders } from "./recipes/election.ts";
 export type { LockOptions, Turn, TurnOptions } from "./recipes/line.ts";
-export { withLock } from "./recipes/lock.ts";
+export { acquireLock, type HeldLock, withLock } from "./recipes/lock.ts";
 export { type Job, Queue } from "./recipes/queue.ts";
 export type * from "./tracing/types.ts";
 export type { Transaction } from "./transact.ts";

@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import * as browser from "./browser.ts";
 import * as library from "./index.ts";
-import { Client, lead, leaders, PrefixCache, Queue, withLock } from "./index.ts";
+import { acquireLock, Client, lead, leaders, PrefixCache, Queue, withLock } from "./index.ts";
 import { Keyspace } from "./keyspace.ts";
 import { Lease } from "./leases.ts";
 import { Turn } from "./recipes/line.ts";
@@ -59,6 +59,8 @@ const rows: readonly Row[] = [
   ["Transaction.delete", "no key", "key", (c) => c.transact((tx) => tx.delete(any(undefined)))],
   ["withLock", "no client", "store", () => withLock(any(undefined), "a", task)],
   ["withLock", "an empty name", "name", (c) => withLock(c, "", task)],
+  ["acquireLock", "no client", "store", () => acquireLock(any(undefined), "a")],
+  ["acquireLock", "the task of withLock", "the options of acquireLock", (c) => acquireLock(c, "a", any(task))],
   ["lead", "an object as a name", "name", (c) => lead(c, any({}), task, { value: "a" })],
   ["leaders", "no client", "store", () => leaders(any(undefined), "a").next()],
   ["Turn.put", "a lease as options", "the options of a turn's put", (c) => turnOf(c).put("a", "1", any(7n))],

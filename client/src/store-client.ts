@@ -7,6 +7,7 @@ import { refuseNullOptions } from "./call-options.ts";
 import { type BackgroundOptions, Calls } from "./calls.ts";
 import { type ClientOptions, urlField } from "./client-options.ts";
 import { connectToCluster } from "./cluster-check.ts";
+import { asyncDispose, dispose } from "./disposal.ts";
 import { KeyScope } from "./key-scope.ts";
 import { Keyspace } from "./keyspace.ts";
 import { connectAs } from "./login.ts";
@@ -130,6 +131,16 @@ export class StoreClient extends Keyspace {
   /** Closes all connections. Calls in progress fail. Leases that are not revoked end after their TTL. */
   close(): void {
     this.#calls.close();
+  }
+
+  /** For `using`: the same as `close()`. */
+  [dispose](): void {
+    this.close();
+  }
+
+  /** For `await using`: the same as `close()`. It does not wait for calls in progress. */
+  async [asyncDispose](): Promise<void> {
+    this.close();
   }
 
   #at(endpoint: string | undefined): Pick<UnaryOptions<DescMessage>, "pick" | "only"> {

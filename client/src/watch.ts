@@ -11,6 +11,7 @@ import { AttemptError, attemptErrorFromAnswer } from "./attempt-error.ts";
 import { keyAfter } from "./bytes.ts";
 import { flagField, invalidField, revisionField } from "./call-fields.ts";
 import type { Calls } from "./calls.ts";
+import { asyncDispose, dispose } from "./disposal.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import type { KeyScope, WireTarget } from "./key-scope.ts";
@@ -41,7 +42,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #options: WatchOptions;
   readonly #position: Position;
   readonly #started = Promise.withResolvers<bigint>();
-  /** Aborted when the caller ends the loop. */
+  /** Aborted when the caller ends the loop or disposes of the watch. */
   readonly #stopping = new AbortController();
   readonly #changes = this.#run();
   /** The first group, which is read ahead to start the watch. */
@@ -100,6 +101,16 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Returns the events in groups. An empty group means that nothing has changed up to its revision. */
   changes(): AsyncGenerator<WatchChanges, void, undefined> {
     return this.#iterator((groups) => groups);
+  }
+
+  /** For `using`: ends the watch, also if it has no loop. A loop that waits for a change ends without an error. */
+  [dispose](): void {
+    this.#stopping.abort(new RstoreError("canceled", "the watch has ended"));
+  }
+
+  /** For `await using`: the same as for `using`. */
+  async [asyncDispose](): Promise<void> {
+    this[dispose]();
   }
 
   #iterator<T>(

@@ -25,7 +25,16 @@ test.each(["consistency", "transactions", "watches", "leases-and-locks"])(
     const { program, printed } = programOf(readFileSync(`${guide}${name}.md`, "utf8"));
     expect(printed.length).toBeGreaterThan(0);
     const cluster = await clusterForTest(3);
-    const names = ["Client", "lead", "leaders", "PrefixCache", "Queue", "textFrom", "withLock"];
+    const names = [
+      "acquireLock",
+      "Client",
+      "lead",
+      "leaders",
+      "PrefixCache",
+      "Queue",
+      "textFrom",
+      "withLock",
+    ];
     const used = names.filter((one) => one === "Client" || program.includes(one));
     const endpoints = JSON.stringify(cluster.replicas.map(({ clientUrl }) => clientUrl));
     // The program is in a folder of this package, so that it finds the library like any other program.

@@ -1,5 +1,6 @@
 import { bytesFrom, mapKeyFrom } from "../bytes.ts";
 import { revisionField, storeField, taskField } from "../call-fields.ts";
+import { asyncDispose, dispose } from "../disposal.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
@@ -93,6 +94,16 @@ export class PrefixCache {
 
   close(): void {
     this.#closing.abort(new RstoreError("closed", "the cache is closed"));
+  }
+
+  /** For `using`: the same as `close()`. */
+  [dispose](): void {
+    this.close();
+  }
+
+  /** For `await using`: the same as `close()`. */
+  async [asyncDispose](): Promise<void> {
+    this.close();
   }
 
   /** If the watch has failed, the cache throws its error instead of returning old values. */

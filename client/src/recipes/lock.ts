@@ -1,3 +1,4 @@
+import { asyncDispose } from "../disposal.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { type LockOptions, type Turn, takeTurn } from "./line.ts";
@@ -20,4 +21,39 @@ export async function withLock<T>(
 ): Promise<T> {
   checkNames(options, "the options of withLock");
   return takeTurn(store, { name, value: "" }, task, options);
+}
+
+/** A lock that this client holds and renews until it is released. It keeps the process running. */
+export interface HeldLock extends Turn {
+  /** Gives the lock to the next client. It never fails: if the store does not answer, the lock ends after its TTL. */
+  release(): Promise<void>;
+  /** For `await using`: the same as `release()`. */
+  [asyncDispose](): Promise<void>;
+}
+
+/**
+ * Waits for the lock of this name, as {@link withLock} does, and returns it. The signal in the options ends the wait.
+ * Later it aborts `lock.signal`, but does not release the lock.
+ *
+ *     await using lock = await acquireLock(client, "locks/report");
+ *     await lock.put("report", await makeReport(lock.signal));
+ */
+export async function acquireLock(
+  store: Keyspace,
+  name: string,
+  options: LockOptions = {},
+): Promise<HeldLock> {
+  checkNames(options, "the options of acquireLock");
+  const acquired = Promise.withResolvers<Turn>();
+  const released = Promise.withResolvers<void>();
+  const hold = (turn: Turn): Promise<void> => {
+    acquired.resolve(turn);
+    return released.promise;
+  };
+  const ended = takeTurn(store, { name, value: "" }, hold, options).catch(acquired.reject);
+  const release = (): Promise<void> => {
+    released.resolve();
+    return ended;
+  };
+  return Object.assign(await acquired.promise, { release, [asyncDispose]: release });
 }
