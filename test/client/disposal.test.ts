@@ -1,14 +1,12 @@
 import { acquireLock, Client, PrefixCache } from "@rstore/client";
-import { beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { newestVersion } from "./newest-version.ts";
 
 /** Longer than a test, so that a key is never deleted because its lease has expired. */
 const ttlMs = 3_600_000;
 
 describe("the end of a block with `using`", () => {
   const cluster = useCluster(1);
-  beforeAll(() => newestVersion(cluster()));
 
   const count = async (prefix: string) => (await cluster().client().range({ prefix })).count;
 
