@@ -1,5 +1,6 @@
 import { type ErrorDetail, Outcome as WireOutcome, Reason as WireReason } from "@rstore/proto/rstore/v1/kv";
 import { reasonFromWire } from "@rstore/proto/words/wire-reasons";
+import { withoutOutcome } from "./error-texts.ts";
 import { type ErrorFacts, loginSubject, type Reason, RstoreError } from "./errors.ts";
 
 /**
@@ -28,7 +29,10 @@ export class AttemptError extends Error {
 
   /** A copy for a request that preceded the write: the write itself was not applied. */
   notApplied(): AttemptError {
-    const { reason, message, facts, endpointFailed, cause } = this;
+    const { facts, endpointFailed, cause } = this;
+    // The write is retried, so its caller sees this failure only when the time is over.
+    const reason = this.reason === "outcome-unknown" ? "deadline-exceeded" : this.reason;
+    const message = withoutOutcome(this.message);
     return new AttemptError(reason, message, { applied: "no", facts, endpointFailed, cause });
   }
 }

@@ -1,6 +1,8 @@
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
+import { AttemptTimer } from "./attempt-timer.ts";
+import { noAnswerText } from "./error-texts.ts";
 import type {
   Channel,
   Connect,
@@ -37,8 +39,9 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
-    const timeout = AbortSignal.timeout(Math.ceil(timeoutMs));
+    const { serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
+    const timeout = new AbortController();
+    const timer = new AttemptTimer(options, () => timeout.abort());
     const headers = {
       "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
       "x-request-id": requestId,
@@ -48,19 +51,21 @@ class FetchConnection implements ReplicaConnection, Channel {
     };
     this.inflight++;
     try {
-      const signal = AbortSignal.any([timeout, this.#closing.signal]);
+      const signal = AbortSignal.any([timeout.signal, this.#closing.signal]);
       const response = await this.#fetch(path, { body, headers, type: unaryType, signal });
       const answer = new Answer(responseMaxBytes);
       answer.status = response.status;
       answer.contentType = response.headers.get("content-type") ?? "";
       for await (const chunk of chunksOf(response)) {
+        timer.chunkArrived();
         options.onChunk?.();
         if (!answer.add(chunk)) throw tooLarge(this.#url);
       }
       return await new Promise((resolve, reject) => settle(answer, this.#url, resolve, reject));
     } catch (cause) {
-      throw this.#errorFrom(cause, timeout, timeoutMs);
+      throw this.#errorFrom(cause, timeout.signal);
     } finally {
+      timer.stop();
       this.inflight--;
     }
   }
@@ -124,11 +129,10 @@ class FetchConnection implements ReplicaConnection, Channel {
     });
   }
 
-  #errorFrom(cause: unknown, timeout?: AbortSignal, timeoutMs = 0): AttemptError {
+  #errorFrom(cause: unknown, timeout?: AbortSignal): AttemptError {
     if (cause instanceof AttemptError) return cause;
     if (timeout?.aborted === true && !this.#closing.signal.aborted) {
-      const message = `no answer from ${this.#url} within ${Math.round(timeoutMs)} ms`;
-      return new AttemptError("deadline-exceeded", message, { applied: "maybe", cause });
+      return new AttemptError("deadline-exceeded", noAnswerText(this.#url), { applied: "maybe", cause });
     }
     const why = this.#closing.signal.aborted
       ? "the client was closed"

@@ -11,6 +11,7 @@ import {
 import type { Opened } from "./connection-race.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
+import { timeoutText } from "./error-texts.ts";
 import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
@@ -181,6 +182,7 @@ export class Lane {
       const send: Send = (onChunk) =>
         channel.call(batchPath, request, {
           timeoutMs,
+          deadlineMs: lastDeadlineMs(batch),
           serverTimeoutMs: serverTimeoutMs(timeoutMs),
           requestId,
           traceParent: span?.traceParent,
@@ -219,12 +221,8 @@ export class Lane {
   /** A read gets twice the time after each timeout: if all replicas are slow, none would ever answer in time. */
   #attemptTimeoutMs(batch: readonly PendingOperation[]): number {
     const { write, readAttemptTimeoutMs } = this.#options;
-    let [lastDeadlineMs, timeouts] = [0, 0];
-    for (const pending of batch) {
-      lastDeadlineMs = Math.max(lastDeadlineMs, pending.deadlineMs);
-      timeouts = Math.max(timeouts, pending.timeouts);
-    }
-    const remainingMs = Math.max(1, lastDeadlineMs - performance.now());
+    const timeouts = batch.reduce((most, pending) => Math.max(most, pending.timeouts), 0);
+    const remainingMs = Math.max(1, lastDeadlineMs(batch) - performance.now());
     return write ? remainingMs : Math.min(remainingMs, readAttemptTimeoutMs * 2 ** timeouts);
   }
 
@@ -346,10 +344,14 @@ export class Lane {
 
   #expireIfDue(pending: PendingOperation): void {
     if (pending.settled || pending.deadlineMs > performance.now()) return;
-    const elapsed = Math.round(performance.now() - pending.beganMs);
-    const message = `no answer within ${elapsed} ms${earlierFailureText(pending.earlierError)}`;
+    const timeout = timeoutText(pending.deadlineMs - pending.beganMs);
+    const message = `no answer ${timeout}${earlierFailureText(pending.earlierError)}`;
     pending.reject(this.#unanswered(pending, "deadline-exceeded", message, pending.earlierError));
   }
+}
+
+function lastDeadlineMs(batch: readonly PendingOperation[]): number {
+  return batch.reduce((last, { deadlineMs }) => Math.max(last, deadlineMs), 0);
 }
 
 function decodeBatch(bytes: Uint8Array, count: number): BatchResponse {

@@ -1,4 +1,5 @@
 import type { AttemptError } from "./attempt-error.ts";
+import { withoutOutcome, withTimeoutText } from "./error-texts.ts";
 import { type Reason, RstoreError } from "./errors.ts";
 
 /** Temporary failures, such as an election, a restart or a full queue. */
@@ -85,6 +86,8 @@ export interface Attempt {
   readonly attempts: number;
   readonly elapsedMs: number;
   readonly remainingMs: number;
+  /** The timeout of the whole call. By default the sum of `elapsedMs` and `remainingMs`. */
+  readonly timeoutMs?: number;
   /** A random number in [0, 1). */
   readonly random: number;
 }
@@ -128,25 +131,27 @@ function finalError(attempt: Attempt): RstoreError {
     earlierError,
     attempts,
     elapsedMs,
+    timeoutMs = elapsedMs + attempt.remainingMs,
     renumbered = false,
     unknownAdvice = writeAdvice,
   } = attempt;
   // Changes that are retried like reads, such as new leases, can have an unknown outcome, too.
-  const saysUnknown = error.reason === "outcome-unknown";
+  const reason = renumbered ? "session-not-found" : error.reason;
+  const saysUnknown = reason === "outcome-unknown";
   const unknown = saysUnknown || mayBeApplied(attempt);
   const tries = attempts > 1 ? ` (failed after ${attempts} attempts in ${Math.round(elapsedMs)} ms)` : "";
   let advice = "";
   if (unknown && !saysUnknown) advice = `; ${unknownAdvice}`;
   else if (error.facts.subject === "delete_max_keys") advice = "; use deletePages() to delete them in steps";
-  // The message of the replica warns of earlier attempts, and there were none that could have been applied.
-  const message = renumbered
-    ? "the client's session has ended, and the write was not applied"
-    : error.message;
+  let message = withTimeoutText(error.message, timeoutMs);
+  // The replica knows only the outcome of the last attempt.
+  if (renumbered) message = "the client's session has ended, and the write was not applied";
+  else if (unknown && !saysUnknown) message = withoutOutcome(message);
   // The last attempt may have had too little time to fail in the same way.
   const isCutShort = error.reason === "deadline-exceeded" && earlierError?.reason === "unavailable";
   const hidesCause = isCutShort || errorToKeep(earlierError, error) !== error;
   const before = hidesCause ? earlierFailureText(earlierError) : "";
-  return new RstoreError(error.reason, `${message}${before}${advice}${tries}`, {
+  return new RstoreError(reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
     facts: error.facts,
     cause: hidesCause ? earlierError : error,
@@ -162,5 +167,7 @@ export function errorToKeep(earlierError: AttemptError | undefined, error: Attem
 
 /** Text to append to an error message, with the failure of an earlier attempt; empty if there was none. */
 export function earlierFailureText(earlierError: AttemptError | undefined): string {
-  return earlierError === undefined ? "" : `; an earlier attempt failed: ${earlierError.message}`;
+  return earlierError === undefined
+    ? ""
+    : `; an earlier attempt failed: ${withoutOutcome(earlierError.message)}`;
 }

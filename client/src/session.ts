@@ -3,8 +3,10 @@ import { ClientConnection } from "@rstore/proto/http2/client-connection";
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
+import { AttemptTimer } from "./attempt-timer.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { connectionFailure } from "./connection-failure.ts";
+import { noAnswerText } from "./error-texts.ts";
 import { PacedChunks } from "./paced-chunks.ts";
 import { nextRequestId } from "./request-id.ts";
 import type { Channel, LastRequest, RequestOptions, StreamedAnswer, StreamOptions } from "./transport.ts";
@@ -133,17 +135,17 @@ export class Session implements Channel {
   }
 
   call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { timeoutMs, serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
+    const { serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
       const beganMs = performance.now();
       const answer = new Answer(this.#options.responseMaxBytes);
       let timedOut = false;
-      const timer = setTimeout(() => {
+      const timer = new AttemptTimer(options, () => {
         timedOut = true;
         if (this.#heardMs < beganMs) this.#doubted = true;
         this.#connection.giveUp(stream);
-      }, timeoutMs);
+      });
       const stream = this.#connection.send({
         path,
         fields: {
@@ -161,15 +163,16 @@ export class Session implements Channel {
             answer.contentType = fields["content-type"] ?? "";
           },
           data: (chunk) => {
+            timer.chunkArrived();
             options.onChunk?.();
             if (!answer.add(chunk)) this.#connection.giveUp(stream);
           },
           closed: ({ isWhole, mayBeSeen }) => {
-            clearTimeout(timer);
+            timer.stop();
             this.#end();
             if (answer.tooLarge) reject(responseTooLarge(this.#url, this.#options.responseMaxBytes));
             else if (isWhole) settle(answer, this.#url, resolve, reject);
-            else if (timedOut) reject(timeout(this.#url, timeoutMs));
+            else if (timedOut) reject(timeout(this.#url));
             else reject(this.#failed(mayBeSeen ? "maybe" : "no"));
           },
         },
@@ -338,10 +341,8 @@ export class Session implements Channel {
   }
 }
 
-function timeout(url: string, timeoutMs: number): AttemptError {
-  return new AttemptError("deadline-exceeded", `no answer from ${url} within ${Math.round(timeoutMs)} ms`, {
-    applied: "maybe",
-  });
+function timeout(url: string): AttemptError {
+  return new AttemptError("deadline-exceeded", noAnswerText(url), { applied: "maybe" });
 }
 
 function responseTooLarge(url: string, maxBytes: number): AttemptError {

@@ -1,6 +1,8 @@
 /** The metadata of a request. */
 export interface RequestOptions {
   readonly timeoutMs: number;
+  /** A response that is arriving may exceed `timeoutMs` until this time on the clock of performance.now(). */
+  readonly deadlineMs?: number;
   /** The timeout that is sent to the server. */
   readonly serverTimeoutMs: number;
   /** The id of the request in the logs of the replicas. */

@@ -143,6 +143,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         earlierError,
         attempts,
         elapsedMs: failedMs - beganMs,
+        timeoutMs: options.timeoutMs,
         remainingMs: options.isRetried === false ? 0 : deadlineMs - failedMs,
         random: Math.random(),
       });

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
+import { timeoutText, withWholeTime } from "../error-texts.ts";
 import { isLateLogin, RstoreError } from "../errors.ts";
 import type { HashResult, ReplicaStatus } from "../types.ts";
 import { version } from "../version.ts";
@@ -103,7 +104,9 @@ async function eachStatus(
   context: CommandContext,
   endpoints: readonly string[],
 ): Promise<EndpointResult<ReplicaStatus>[]> {
-  const deadlineMs = performance.now() + context.options.timeout;
+  const { timeout } = context.options;
+  const beganMs = performance.now();
+  const deadlineMs = beganMs + timeout;
   let answered = false;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
     for (;;) {
@@ -112,7 +115,11 @@ async function eachStatus(
       const asked = await askStatus(context, endpoint, timeoutMs);
       answered ||= asked.result !== undefined;
       const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
-      if (answered || isOver) return asked;
+      if (!answered && !isOver) continue;
+      if (!(asked.error instanceof RstoreError)) return asked;
+      const waitedMs = Math.round(performance.now() - beganMs);
+      const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;
+      return { ...asked, error: withWholeTime(asked.error, time) };
     }
   };
   return Promise.all(endpoints.map(one));
