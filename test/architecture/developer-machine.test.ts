@@ -125,6 +125,13 @@ it("the lock file has the native packages of every platform", () => {
   expect(optional.filter((name) => !locked.has(name))).toEqual([]);
 });
 
+it("the programs need no library that is installed only as a peer, which Yarn leaves out of a build from Git", () => {
+  const { packages } = JSON.parse(readRepositoryFile("package-lock.json")) as {
+    packages: Record<string, { readonly peer?: boolean; readonly dev?: boolean }>;
+  };
+  expect(Object.keys(packages).filter((path) => packages[path]!.peer && !packages[path]!.dev)).toEqual([]);
+});
+
 it("a program says how to get the project's Node.js if npm ran no install scripts", () => {
   const folder = scratchDirectory("no-scripts");
   onTestFinished(() => removeScratch(folder));
