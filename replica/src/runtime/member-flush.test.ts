@@ -83,9 +83,13 @@ test("nothing is written to a store that is being replaced, although history is 
     machine.tick(performance.now() + 2 * hourMs);
     expect(commits).toBe(0);
     machine.reload();
-    machine.tick(performance.now() + hourMs);
-    machine.tick(performance.now() + 2 * hourMs);
-    expect(commits).toBeGreaterThan(0);
+    // A step that finds nothing to remove leaves nothing to write.
+    await expect
+      .poll(() => {
+        machine.tick(performance.now() + hourMs);
+        return commits;
+      })
+      .toBeGreaterThan(0);
   } finally {
     await close();
   }
