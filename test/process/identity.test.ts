@@ -199,12 +199,15 @@ describe("a copied directory that is started while the original runs", () => {
   });
 });
 
-it("members find each other when each one comes back at the address of another", async () => {
+it.each([3, 2])("members find each other when %i of 3 have exchanged their addresses", async (moved) => {
   const cluster = await clusterForTest(3);
   const { replicas } = cluster;
   await cluster.write("before", "the move");
+  await cluster.expectConverged();
   await Promise.all(replicas.map((replica) => replica.stop()));
-  const dataDirs = replicas.map(({ dataDir }) => dataDir);
+  // A member that has moved is to lead. One that has stayed would get hellos from both others.
+  for (const replica of replicas.slice(moved)) replica.configure({ electionTimeoutMs: 30_000 });
+  const dataDirs = replicas.slice(0, moved).map(({ dataDir }) => dataDir);
   for (const dataDir of dataDirs) renameSync(dataDir, `${dataDir}.moved`);
   for (const [at, dataDir] of dataDirs.entries()) renameSync(`${dataDirs.at(at - 1)}.moved`, dataDir);
   await Promise.all(replicas.map((replica) => replica.start()));

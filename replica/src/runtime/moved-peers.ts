@@ -36,11 +36,7 @@ export class MovedPeers {
   }
 
   admitted({ from, peerUrl, clientUrl }: PeerHello): void {
-    const { rememberedPeersMax } = this.#parts.limits;
-    this.#heard.delete(from);
-    const [oldest] = this.#heard.keys();
-    if (this.#heard.size >= rememberedPeersMax) this.#heard.delete(oldest!);
-    this.#heard.set(from, { peerUrl, clientUrl });
+    this.#remember(this.#heard, from, { peerUrl, clientUrl });
     const isConfirmed =
       this.#parts.member()?.record(from)?.peerUrl === peerUrl || this.#reachedAt.get(from) === peerUrl;
     this.#reachedAt.delete(from);
@@ -51,12 +47,20 @@ export class MovedPeers {
     this.#moved.delete(peer);
     const heard = this.#heard.get(peer);
     if (heard === undefined) {
-      this.#reachedAt.set(peer, peerUrl);
+      this.#remember(this.#reachedAt, peer, peerUrl);
       return;
     }
     // A peer that has kept its URL may be reached at its IP address, and still have a new scheme for clients.
     const isKept = this.#parts.member()?.record(peer)?.peerUrl === heard.peerUrl;
     if (isKept || heard.peerUrl === peerUrl) this.#compare(peer, heard);
+  }
+
+  /** Drops the oldest entry of a full map. */
+  #remember<Value>(map: Map<MemberId, Value>, peer: MemberId, value: Value): void {
+    map.delete(peer);
+    const [oldest] = map.keys();
+    if (map.size >= this.#parts.limits.rememberedPeersMax) map.delete(oldest!);
+    map.set(peer, value);
   }
 
   #compare(peer: MemberId, heard: Addresses): void {

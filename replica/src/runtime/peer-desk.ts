@@ -128,6 +128,11 @@ export class PeerDesk implements PeerHandler {
     };
   }
 
+  configuredUrl(): string | undefined {
+    const { member } = this.#lifecycle;
+    return member?.record(member.id)?.peerUrl;
+  }
+
   receive(messages: readonly Message[], hello: PeerHello): void {
     if (!this.#isMeant(hello)) return;
     const { member } = this.#lifecycle;

@@ -307,12 +307,23 @@ export class OutgoingStream {
     if (attempt.token !== undefined) log?.record("peer.lost", { peer: fields.peer, reason: fields.reason });
     this.#countFailure(attempt, error);
     if (attempt.token !== undefined && cause === "lost") links.lost(attempt.token);
-    if (error.refusal?.reason === "wrong-member") links.foundAt(error.refusal.memberId, attempt.address);
+    if (error.refusal?.reason === "wrong-member") this.#metOther(attempt, error.refusal.memberId);
     if (error.refusal !== undefined) handler.refused(attempt.hello, error.refusal);
     // Messages that were written to an open stream may also be lost.
     if (attempt.token !== undefined || dropped > 0) handler.unreachable(peer);
     this.#dropped = false;
     this.#options.ended(attempt.token !== undefined);
+  }
+
+  /** A member that has moved to the peer's address meets itself. The two may have exchanged their addresses. */
+  #metOther({ hello, address }: Attempt, other: MemberId): void {
+    const { handler, links } = this.#parts;
+    if (other !== hello.from) {
+      links.foundAt(other, address);
+      return;
+    }
+    const formerUrl = handler.configuredUrl();
+    if (formerUrl !== undefined && formerUrl !== hello.peerUrl) links.mayBeAt(hello.to, formerUrl);
   }
 
   /** Warns once for each outage. A refusal has a warning of its own. */

@@ -111,3 +111,17 @@ describe("backoff", () => {
     expect(backoff.nextDelayMs()).toBe(5);
   });
 });
+
+test("a peer is sought where it last answered, until its hello states an address", () => {
+  const { links, inbound } = setUp();
+  links.mayBeAt(2n, "http://guessed");
+  expect(links.heardAt(2n)).toEqual(["http://guessed"]);
+  links.foundAt(2n, "http://first");
+  links.foundAt(2n, "http://second");
+  links.mayBeAt(2n, "http://guessed");
+  expect(links.heardAt(2n)).toEqual(["http://second"]);
+
+  links.opened({ ...inbound("control"), hello: { ...hello(1n), peerUrl: "http://stated" } });
+  links.foundAt(2n, "http://copy");
+  expect(links.heardAt(2n)).toEqual(["http://stated"]);
+});

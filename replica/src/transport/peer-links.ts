@@ -46,6 +46,8 @@ interface PeerRecord {
   readonly inbound: Map<InboundLink["kind"], InboundLink>;
   readonly outgoing: Set<ProcessLink>;
   heardAt: readonly string[];
+  /** Where to look for a peer that has sent no hello. */
+  soughtAt: string | undefined;
   /** The first attempt at the configured address; undefined when it has ended. */
   firstDial: { readonly peerUrl: string; readonly ended: Promise<void> } | undefined;
   /** The last process that was refused because another one answered, and the time of the refusal. */
@@ -82,9 +84,10 @@ export class PeerLinks {
     return { peer, lossesBefore: this.#record(peer).losses };
   }
 
-  /** Further addresses of the peer, from its last admitted stream or from {@link foundAt}. */
+  /** Further addresses of the peer, from its last admitted stream, or else from {@link foundAt} or {@link mayBeAt}. */
   heardAt(peer: MemberId): readonly string[] {
-    return this.#records.get(peer)?.heardAt ?? [];
+    const { heardAt = [], soughtAt } = this.#records.get(peer) ?? {};
+    return heardAt.length > 0 || soughtAt === undefined ? heardAt : [soughtAt];
   }
 
   /**
@@ -93,7 +96,12 @@ export class PeerLinks {
    */
   foundAt(peer: MemberId, peerUrl: string): void {
     const record = this.#records.get(peer);
-    if (record?.heardAt.length === 0) record.heardAt = [peerUrl];
+    if (record !== undefined) record.soughtAt = peerUrl;
+  }
+
+  /** A guess, which does not replace an address at which the peer has answered. */
+  mayBeAt(peer: MemberId, peerUrl: string): void {
+    this.#record(peer).soughtAt ??= peerUrl;
   }
 
   /**
@@ -222,6 +230,7 @@ export class PeerLinks {
         inbound: new Map(),
         outgoing: new Set(),
         heardAt: [],
+        soughtAt: undefined,
         firstDial: undefined,
         refused: undefined,
       };

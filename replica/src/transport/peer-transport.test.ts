@@ -401,3 +401,14 @@ describe("a stream is ended by its receiver", () => {
     await linked(one, two);
   });
 });
+
+test("two members that have exchanged their addresses find each other", async () => {
+  const [one, two] = [await network.member(1n), await network.member(2n)];
+  for (const { handler, url } of [one, two]) handler.peerUrl = url;
+  // Member 1 leads, and has already recorded its new address.
+  two.handler.formerUrl = one.url;
+  one.transport.setPeers([{ memberId: 2n, peerUrl: one.url }]);
+  two.transport.setPeers([{ memberId: 1n, peerUrl: two.url }]);
+  await linked(two, one);
+  await linked(one, two);
+});

@@ -78,6 +78,8 @@ export class RecordingHandler implements PeerHandler {
   incarnation = 1n;
   startedMs = 1n;
   peerUrl = "";
+  /** The address in the configuration, if the member has moved. */
+  formerUrl: string | undefined;
   clusterId = TEST_CLUSTER;
   readonly received: Message[] = [];
   readonly hellos: PeerHello[] = [];
@@ -161,6 +163,10 @@ export class RecordingHandler implements PeerHandler {
 
   refused({ to: peer }: PeerHello, refusal: PeerRefusal): void {
     this.refusals.push({ peer, refusal });
+  }
+
+  configuredUrl(): string | undefined {
+    return this.formerUrl ?? this.peerUrl;
   }
 
   callerRefused(): void {}

@@ -81,6 +81,8 @@ export interface PeerHandler {
   callerRefused(refusal: PeerRefusal): void;
   /** The hello for this member's own streams. */
   hello(to: MemberId): PeerHello;
+  /** This member's address in its configuration; undefined if it is no member. */
+  configuredUrl(): string | undefined;
   /** Messages that arrived together. Their checksum was verified, and `from` and `to` match the hello. */
   receive(messages: readonly Message[], hello: PeerHello): void;
   /** A leader offers a snapshot: fetch it with `fetchSnapshot`, then pass the message to the core. */

@@ -165,6 +165,7 @@ function whileAlive(handler: PeerHandler, life: Life, world: World): PeerHandler
     admit: (hello) => (life.isOver ? new Promise(() => {}) : handler.admit(hello)),
     callerRefused: (refusal) => alive(() => handler.callerRefused(refusal)),
     hello: (to) => handler.hello(to),
+    configuredUrl: () => handler.configuredUrl(),
     receive(messages, hello) {
       if (life.isOver) return;
       world.note(networkNotes.delivered, Number(hello.from & 0xffffn), messages.length);
