@@ -12,7 +12,7 @@ test("a transaction that runs out of time in a later attempt names its whole tim
     (tx) => {
       attempts++;
       if (attempts === 2) {
-        throw new RstoreError("deadline-exceeded", "no answer within 209 ms", { outcome: "unknown" });
+        throw new RstoreError("deadline-exceeded", "no answer before the timeout of 209 ms ended", { outcome: "unknown" });
       }
       tx.put("stock", "2");
     },
@@ -21,7 +21,7 @@ test("a transaction that runs out of time in a later attempt names its whole tim
   const error = await failure(transaction);
   expect(error).toMatchObject({ reason: "deadline-exceeded", outcome: "unknown" });
   expect(error.message).toBe(
-    "no answer within 209 ms; this was attempt 2 of a transaction with a timeout of 600000 ms",
+    "no answer before the timeout of 600000 ms ended; this was attempt 2 of a transaction",
   );
 });
 

@@ -207,6 +207,6 @@ export async function transact<T>(
 /** A call of a later attempt has only the rest of the time. Its message alone would name a timeout that nobody has set. */
 function withWholeTimeout(error: RstoreError, attempts: number, timeoutMs: number): RstoreError {
   const { reason, outcome, facts } = error;
-  const message = `${withWholeTime(error, timeoutText(timeoutMs)).message}; this was attempt ${attempts} of a transaction with a timeout of ${timeoutMs} ms`;
+  const message = `${withWholeTime(error, timeoutText(timeoutMs)).message}; this was attempt ${attempts} of a transaction`;
   return new RstoreError(reason, message, { outcome, facts, cause: error });
 }

@@ -2,10 +2,13 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { copyLmdbModule } from "../../client/scripts/lmdb-module.ts";
 import { readRepositoryFile, repositoryRoot } from "../architecture/source-tree.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
+
+// npm downloads the modules of other platforms.
+vi.setConfig({ testTimeout: 300_000 });
 
 let folder: string;
 beforeEach(() => {
@@ -21,7 +24,7 @@ function platformOf(file: string): string {
   return processors[header.readUInt16LE(18)] ?? "unknown";
 }
 
-describe("lmdb's native module", { timeout: 300_000 }, () => {
+describe("lmdb's native module", () => {
   it("is found for a build on macOS", () => {
     copyLmdbModule({ os: "darwin", cpu: "arm64" }, join(folder, "lmdb.node"));
     expect(platformOf(join(folder, "lmdb.node"))).toBe("macOS");
@@ -68,21 +71,21 @@ const notLinux = process.platform !== "linux" && "they need Linux";
 
 describe.skipIf(announced(notLinux))("the README names what the programs need of a system", () => {
   const readme = readRepositoryFile("README.md");
-  const binaries = () => {
-    copyLmdbModule({ os: "linux", cpu: process.arch }, join(folder, "lmdb.node"));
-    return [process.execPath, join(folder, "lmdb.node")];
+  const lmdbFor = (cpu: string) => {
+    copyLmdbModule({ os: "linux", cpu }, join(folder, cpu));
+    return join(folder, cpu);
   };
 
   it("the libraries that Node.js 20 does not need", () => {
     const ofEveryNode = ["libc", "libdl", "libgcc_s", "libm", "libpthread", "libstdc++"];
-    const listed = execFileSync("ldd", binaries(), { encoding: "utf8" });
+    const listed = execFileSync("ldd", [process.execPath, lmdbFor(process.arch)], { encoding: "utf8" });
     const needed = [...listed.matchAll(/^\s(lib.+?)\.so/gm)].map(([, name]) => name!);
     expect(needed).toContain("libc");
     expect(needed.filter((name) => !ofEveryNode.includes(name) && !readme.includes(name))).toEqual([]);
   });
 
   it("the version of glibc", () => {
-    const minors = binaries().flatMap((file) =>
+    const minors = [process.execPath, lmdbFor("x64"), lmdbFor("arm64")].flatMap((file) =>
       [...readFileSync(file, "latin1").matchAll(/\0GLIBC_2\.(\d+)(?=\0)/g)].map(([, minor]) => Number(minor)),
     );
     const named = Number(/glibc 2\.(\d+) or newer/.exec(readme)?.[1]);
