@@ -9,7 +9,7 @@ export interface ClientOptions {
   readonly endpoints: readonly string[];
   /** The timeout of a call, including its retries. 5 s by default. */
   readonly timeoutMs?: number;
-  /** A read of which no part of the answer arrives for this time is tried on another replica, which gets twice the time. */
+  /** If no part of its answer arrives within this time, a read is tried on another replica, which gets twice the time. */
   readonly readAttemptTimeoutMs?: number;
   readonly connectTimeoutMs?: number;
   /**

@@ -12,7 +12,9 @@ test("a transaction that runs out of time in a later attempt names its whole tim
     (tx) => {
       attempts++;
       if (attempts === 2) {
-        throw new RstoreError("deadline-exceeded", "no answer before the timeout of 209 ms ended", { outcome: "unknown" });
+        throw new RstoreError("deadline-exceeded", "no answer before the timeout of 209 ms ended", {
+          outcome: "unknown",
+        });
       }
       tx.put("stock", "2");
     },

@@ -205,7 +205,7 @@ it.each([3, 2])("members find each other when %i of 3 have exchanged their addre
   await cluster.write("before", "the move");
   await cluster.expectConverged();
   await Promise.all(replicas.map((replica) => replica.stop()));
-  // A member that has moved is to lead. One that has stayed would get hellos from both others.
+  // The leader must be a member that has moved. One that has stayed would get hellos from both others.
   for (const replica of replicas.slice(moved)) replica.configure({ electionTimeoutMs: 30_000 });
   const dataDirs = replicas.slice(0, moved).map(({ dataDir }) => dataDir);
   for (const dataDir of dataDirs) renameSync(dataDir, `${dataDir}.moved`);

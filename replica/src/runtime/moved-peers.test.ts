@@ -15,7 +15,7 @@ it.each([
   expect(hasOtherScheme(recorded, told)).toBe(expected);
 });
 
-/** Returns the changes of the members that a leader proposes, which has heard member 2 and reached it at `reachedAt`. */
+/** Returns the changes of members that a leader proposes after it has heard member 2 and reached it at `reachedAt`. */
 function changesAfter(
   heard: Pick<PeerHello, "peerUrl" | "clientUrl">,
   reachedAt: string,

@@ -315,7 +315,7 @@ export class OutgoingStream {
     this.#options.ended(attempt.token !== undefined);
   }
 
-  /** A member that has moved to the peer's address meets itself. The two may have exchanged their addresses. */
+  /** A member that has moved to the peer's address connects to itself. The two may have exchanged their addresses. */
   #metOther({ hello, address }: Attempt, other: MemberId): void {
     const { handler, links } = this.#parts;
     if (other !== hello.from) {
