@@ -31,7 +31,7 @@ const aloneFaults = [
 const architecture = ["architecture/**/*.test.ts"];
 const computing = ["{history,simulation}/**/*.test.ts", "backup/random-histories.test.ts"];
 
-/** The files that a part selects from its mode, or leaves out. */
+/** For each part of a test run: the only files that it runs, or the files that it leaves out. */
 const parts: Readonly<Record<string, { readonly only?: string[]; readonly without?: string[] }>> = {
   alone: { only: aloneFaults },
   beside: { without: aloneFaults },

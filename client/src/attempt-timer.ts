@@ -1,6 +1,6 @@
 import type { RequestOptions } from "./transport.ts";
 
-/** The timeout of a request. It starts again if a part of the response has arrived, up to the deadline of the call. */
+/** Times out one attempt of a call. While the response keeps arriving, the attempt may go on until the call's deadline. */
 export class AttemptTimer {
   #timer: ReturnType<typeof setTimeout>;
   #isArriving = false;

@@ -1,6 +1,6 @@
 /**
- * Runs the replica's program, and kills it at the change of a file or folder whose number is in KILL_AT_CALL. With
- * `--import` the program would run from its sources, which start several times as slowly as its bundle.
+ * Runs the replica's program, counts its changes to files and folders, and kills it at change number KILL_AT_CALL.
+ * This is a script of its own, because with `--import` the program runs from its sources and starts much more slowly.
  */
 import files, { type FileHandle } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";

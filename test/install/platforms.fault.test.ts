@@ -30,7 +30,7 @@ describe("lmdb's native module", () => {
     expect(platformOf(join(folder, "lmdb.node"))).toBe("macOS");
   });
 
-  it("is refused for a platform that has none", () => {
+  it("names the missing package if lmdb has no build for the platform", () => {
     expect(() => copyLmdbModule({ os: "linux", cpu: "s390x" }, join(folder, "lmdb.node"))).toThrow(
       "there is no package @lmdb/lmdb-linux-s390x",
     );

@@ -84,7 +84,10 @@ function notFoundedVerdict(view: View, findings: readonly Finding[]): Verdict {
   return { status: "False", reason, message: cause === undefined ? state : `${state}: ${cause.message}` };
 }
 
-/** Whether a disk has a cluster that this resource did not bootstrap. People delete claims that they take for empty. */
+/**
+ * Whether a disk has the data of a cluster that this resource did not bootstrap. The status must then not suggest that
+ * the store is empty, or a person may delete its claims.
+ */
 function hasEarlierCluster({ input }: View): boolean {
   return input.status.bootstrap === undefined && clusterIdsOf(input).length > 0;
 }

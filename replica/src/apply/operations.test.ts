@@ -677,7 +677,7 @@ test("members agree on a read of old revisions, whatever they have removed of a 
   expect(results[1]).toEqual(results[0]);
 });
 
-// A visit of every put for each range exceeds the test's timeout.
+// If each range looked at every put, this test would time out.
 test("ranges in a transaction find their puts among 50,000 others", () => {
   const member = new TestMember();
   const puts = Array.from({ length: 50_000 }, (_, at) => put(`p/${at}`));

@@ -79,8 +79,8 @@ export class Operations {
   }
 
   /**
-   * The delete of a role writes a record for each of its users, up to 190,000 within ACCESS_MAX_BYTES. They fit only into
-   * a batch with few other records. A caller that ignores the full overlay is not asked to wait again.
+   * Deleting a role rewrites each of its users, and ACCESS_MAX_BYTES allows up to 190,000. So many records fit only into
+   * a nearly empty batch. Returns true only once for a batch, so that a caller that never flushes does not wait forever.
    */
   #endsBatchBefore(next: WriteOperation): boolean {
     if (next.type !== "access" || next.change.action !== "delete-role") return false;

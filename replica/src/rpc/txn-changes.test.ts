@@ -24,7 +24,7 @@ test("a key that is put and deleted is found among 200,000 deletes, in either or
   expect(changedTwice(txn([deletes, put("k7")], []))).toBe("k7");
 });
 
-// A comparison of all 10 billion pairs exceeds the test's timeout.
+// If each put were compared with each range, this test would time out.
 test("a put in a deleted range is found among 100,000 puts and 100,000 ranges", () => {
   const steps = Array.from({ length: 100_000 }, (_, at) => [
     put(`${at}.`),

@@ -97,8 +97,9 @@ function add(all: Changes, next: Changes): void {
 }
 
 /**
- * A key that one step puts within a range that another step deletes. Sorts both and passes over them once, because there
- * may be 100 million pairs. A nested transaction is one step: it may put a key in one branch and delete it in the other.
+ * Finds a key that one step puts and another step deletes by a range. There may be 100 million pairs of puts and ranges,
+ * so both lists are sorted and read once.
+ * A nested transaction is one step: it may put a key in one branch and delete it in the other.
  */
 function putInDeletedRange(steps: readonly Changes[]): string | undefined {
   const byStart = (a: { start: string }, b: { start: string }) =>

@@ -102,7 +102,7 @@ export const limits = {
   scanStepMaxKeys: 1000,
   /** Records of compacted history that one flush removes. */
   flushMaxRemovals: 4000,
-  /** Longest wait for a flush that removes history, whatever the flush interval is. */
+  /** While compacted history is being removed, the flush interval is at most this long. */
   removalFlushMaxMs: 200,
   scanStepMaxBytes: 1024 * 1024,
   /** Changes that one step of a backup reads. Other calls wait meanwhile. */

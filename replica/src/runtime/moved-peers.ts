@@ -55,7 +55,7 @@ export class MovedPeers {
     if (isKept || heard.peerUrl === peerUrl) this.#compare(peer, heard);
   }
 
-  /** Drops the oldest entry of a full map. */
+  /** Sets the entry of the peer. If the map is full, its oldest entry is dropped. */
   #remember<Value>(map: Map<MemberId, Value>, peer: MemberId, value: Value): void {
     map.delete(peer);
     const [oldest] = map.keys();
