@@ -199,8 +199,12 @@ describe("a copied directory that is started while the original runs", () => {
   });
 });
 
-it.each([3, 2])("members find each other when %i of 3 have exchanged their addresses", async (moved) => {
-  const cluster = await clusterForTest(3);
+it.each([
+  [3, 3],
+  [2, 3],
+  [2, 2],
+])("members find each other when %i of %i have exchanged their addresses", async (moved, count) => {
+  const cluster = await clusterForTest(count);
   const { replicas } = cluster;
   await cluster.write("before", "the move");
   await cluster.expectConverged();
