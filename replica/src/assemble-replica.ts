@@ -13,6 +13,7 @@ import { PeerVersions } from "./runtime/peer-versions.ts";
 import { Replica } from "./runtime/replica.ts";
 import { RequestIntake } from "./runtime/request-intake.ts";
 import type { RuntimeMetrics } from "./runtime/runtime-metrics.ts";
+import { ownWhereabouts } from "./runtime/whereabouts.ts";
 import { DiskSpace } from "./storage/disk-space.ts";
 import type { Machine } from "./storage/machine.types.ts";
 import type { DataDirectory, StorageUsage } from "./storage/types.ts";
@@ -91,8 +92,8 @@ export async function assembleReplica<Transport extends PeerTransport>(
   const diskRefusals = new DiskRefusals(parts.clock, parts.limits);
   const replica = new Replica({ ...parts, lifecycle, disk, diskRefusals });
   const intake = new RequestIntake(parts);
-  const { peerAdvertise: peerUrl, clientAdvertise: clientUrl } = config;
+  const whereabouts = ownWhereabouts(config);
   const startedMs = parts.clock.wallMs();
-  const handler = new PeerDesk({ ...parts, lifecycle, diskRefusals, intake, peerUrl, clientUrl, startedMs });
+  const handler = new PeerDesk({ ...parts, lifecycle, diskRefusals, intake, whereabouts, startedMs });
   return { lifecycle, replica, handler, transport: parts.createTransport(handler), disk, intake };
 }

@@ -203,27 +203,35 @@ it.each([
   [3, 3],
   [2, 3],
   [2, 2],
-])("members find each other when %i of %i have exchanged their addresses", async (moved, count) => {
-  const cluster = await clusterForTest(count);
-  const { replicas } = cluster;
-  await cluster.write("before", "the move");
-  await cluster.expectConverged();
-  await Promise.all(replicas.map((replica) => replica.stop()));
-  // The leader must be a member that has moved. One that has stayed would get hellos from both others.
-  for (const replica of replicas.slice(moved)) replica.configure({ electionTimeoutMs: 30_000 });
-  const dataDirs = replicas.slice(0, moved).map(({ dataDir }) => dataDir);
-  for (const dataDir of dataDirs) renameSync(dataDir, `${dataDir}.moved`);
-  for (const [at, dataDir] of dataDirs.entries()) renameSync(`${dataDirs.at(at - 1)}.moved`, dataDir);
-  await Promise.all(replicas.map((replica) => replica.start()));
-  const expected = await Promise.all(replicas.map(async (one) => `${await one.memberId()} ${one.peerUrl}`));
-  await eventually(
-    "the configuration has the new addresses",
-    async () =>
-      (await cluster.listMembers()).members.every(({ id, peerUrl }) => expected.includes(`${id} ${peerUrl}`)),
-    { timeoutMs: 60_000 },
-  );
-  await cluster.write("after", "the move");
-});
+])(
+  "members find each other and exchange their names when %i of %i have exchanged their addresses",
+  async (moved, count) => {
+    const cluster = await clusterForTest(count);
+    const { replicas } = cluster;
+    await cluster.write("before", "the move");
+    await cluster.expectConverged();
+    await Promise.all(replicas.map((replica) => replica.stop()));
+    // The leader must be a member that has moved. One that has stayed would get hellos from both others.
+    for (const replica of replicas.slice(moved)) replica.configure({ electionTimeoutMs: 30_000 });
+    const dataDirs = replicas.slice(0, moved).map(({ dataDir }) => dataDir);
+    for (const dataDir of dataDirs) renameSync(dataDir, `${dataDir}.moved`);
+    for (const [at, dataDir] of dataDirs.entries()) renameSync(`${dataDirs.at(at - 1)}.moved`, dataDir);
+    await Promise.all(replicas.map((replica) => replica.start()));
+    const replicaOf = new Map(
+      await Promise.all(replicas.map(async (one) => [await one.memberId(), one] as const)),
+    );
+    const members = await eventually(
+      "the configuration has the new addresses",
+      async () => {
+        const { members } = await cluster.listMembers();
+        return members.every(({ id, peerUrl }) => replicaOf.get(id)?.peerUrl === peerUrl) && members;
+      },
+      { timeoutMs: 60_000 },
+    );
+    expect(members.map(({ name }) => name)).toEqual(members.map(({ id }) => replicaOf.get(id)?.name));
+    await cluster.write("after", "the move");
+  },
+);
 
 describe("a member that restarts with other ports", () => {
   // The member with the shorter election timeout leads after the quorum was lost.

@@ -4,6 +4,7 @@ import type { Status } from "../raft/status.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
 import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
+import type { Whereabouts } from "./whereabouts.ts";
 
 export function memberKind(configuration: Configuration, id: MemberId): MemberKind {
   if (configuration.voters.includes(id)) return "voter";
@@ -11,12 +12,10 @@ export function memberKind(configuration: Configuration, id: MemberId): MemberKi
   return "learner";
 }
 
-type ChangedFields = Partial<Pick<MemberRecord, "name" | "peerUrl" | "clientUrl">>;
-
 /** The same members, some with other fields. Must not be called during a change of the members. */
 export function sameMembers(
   configuration: Configuration,
-  changed: ReadonlyMap<MemberId, ChangedFields>,
+  changed: ReadonlyMap<MemberId, Whereabouts>,
 ): TargetMember[] {
   return membersOf(configuration).map((id) => {
     const kind = memberKind(configuration, id) === "voter" ? "voter" : "learner";

@@ -1,57 +1,60 @@
 import { expect, it, vi } from "vitest";
 import type { PeerHello } from "../transport/types.ts";
 import { changeMembership } from "./member-admin.ts";
-import { hasOtherScheme, MovedPeers } from "./moved-peers.ts";
+import { MovedPeers } from "./moved-peers.ts";
+import type { Whereabouts } from "./whereabouts.ts";
 
 vi.mock("./member-admin.ts");
 
-it.each([
-  ["http://a:4001", "https://a:4001", true],
-  ["https://a:4001", "http://a:4001", true],
-  ["http://a:4001", "http://a:4001", false],
-  ["https://proxy.example", "http://a:4001", false],
-  ["http://a:4001", "", false],
-])("the URL for clients %s becomes %s: %s", (recorded, told, expected) => {
-  expect(hasOtherScheme(recorded, told)).toBe(expected);
-});
-
-/** Returns the changes of members that a leader proposes after it has heard member 2 and reached it at `reachedAt`. */
-function changesAfter(
-  heard: Pick<PeerHello, "peerUrl" | "clientUrl">,
-  reachedAt: string,
-  isReachedFirst = false,
-): unknown[] {
+/** Returns the changes of members that a leader proposes after `events`. Its peer is member 2. */
+function changesAfter(events: (moved: MovedPeers) => void): unknown[] {
   const configuration = { voters: [2n], learners: [], outgoing: [] };
   const member = {
     isLeader: true,
-    record: () => ({ peerUrl: "http://b:4101", clientUrl: "http://b:4001" }),
+    record: () => ({ name: "b", peerUrl: "http://b:4101", clientUrl: "http://b:4001" }),
     node: { configuration: { configuration, index: 1n } },
   };
   const timers: (() => void)[] = [];
   const clock = { nowMs: () => 0, after: (_ms: number, task: () => void) => timers.push(task) };
-  const parts = { member: () => member, clock, limits: {}, log: { record: () => {} } };
+  const parts = { member: () => member, clock, limits: { rememberedPeersMax: 3 }, log: { record: () => {} } };
   const moved = new MovedPeers(parts as unknown as ConstructorParameters<typeof MovedPeers>[0]);
   vi.mocked(changeMembership).mockClear();
-  if (isReachedFirst) moved.reached(2n, reachedAt);
-  moved.admitted({ from: 2n, ...heard } as PeerHello);
-  if (!isReachedFirst) moved.reached(2n, reachedAt);
+  events(moved);
   timers.shift()?.();
   return vi.mocked(changeMembership).mock.calls.flatMap(([, { target }]) => target);
 }
 
+const elsewhere = { name: "new", peerUrl: "http://new:4101", clientUrl: "http://new:4001" };
+
+const heardThenReached = (heard: Whereabouts, reachedAt: string): unknown[] =>
+  changesAfter((moved) => {
+    moved.admitted({ from: 2n, ...heard } as PeerHello);
+    moved.reached(2n, reachedAt);
+  });
+
+const reachedThenHeard = (reachedAt: string, reachedBetween: readonly bigint[] = []): unknown[] =>
+  changesAfter((moved) => {
+    moved.reached(2n, reachedAt);
+    for (const other of reachedBetween) moved.reached(other, "http://other:4101");
+    moved.admitted({ from: 2n, ...elsewhere } as PeerHello);
+  });
+
 it("a new scheme for clients is recorded, also if the member is reached at its IP address", () => {
-  const heard = { peerUrl: "http://b:4101", clientUrl: "https://b:4001" };
-  expect(changesAfter(heard, "http://10.0.0.2:4101")).toMatchObject([heard]);
+  const heard = { name: "b", peerUrl: "http://b:4101", clientUrl: "https://b:4001" };
+  expect(heardThenReached(heard, "http://10.0.0.2:4101")).toMatchObject([heard]);
 });
 
 it("a new peer URL is recorded only if the member is reached there", () => {
-  const heard = { peerUrl: "http://new:4101", clientUrl: "http://new:4001" };
-  expect(changesAfter(heard, "http://10.0.0.2:4101")).toEqual([]);
-  expect(changesAfter(heard, heard.peerUrl)).toMatchObject([heard]);
+  expect(heardThenReached(elsewhere, "http://10.0.0.2:4101")).toEqual([]);
+  expect(heardThenReached(elsewhere, elsewhere.peerUrl)).toMatchObject([elsewhere]);
 });
 
 it("a new peer URL is recorded if the member was reached there before its first hello", () => {
-  const heard = { peerUrl: "http://new:4101", clientUrl: "http://new:4001" };
-  expect(changesAfter(heard, "http://b:4101", true)).toEqual([]);
-  expect(changesAfter(heard, heard.peerUrl, true)).toMatchObject([heard]);
+  expect(reachedThenHeard("http://b:4101")).toEqual([]);
+  expect(reachedThenHeard(elsewhere.peerUrl)).toMatchObject([elsewhere]);
+});
+
+it("the addresses of peers without a hello are limited, and the oldest is forgotten", () => {
+  expect(reachedThenHeard(elsewhere.peerUrl, [3n, 4n])).toMatchObject([elsewhere]);
+  expect(reachedThenHeard(elsewhere.peerUrl, [3n, 4n, 5n])).toEqual([]);
 });

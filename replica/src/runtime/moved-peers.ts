@@ -8,6 +8,7 @@ import type { Member } from "./member.ts";
 import { changeMembership } from "./member-admin.ts";
 import { sameMembers } from "./membership.ts";
 import { ReplicaError } from "./replica-api.ts";
+import { isOutdated, updated, type Whereabouts } from "./whereabouts.ts";
 
 interface MovedPeersParts {
   readonly member: () => Member | undefined;
@@ -16,17 +17,16 @@ interface MovedPeersParts {
   readonly log: Logger;
 }
 
-type Addresses = Pick<PeerHello, "peerUrl" | "clientUrl">;
-
 /**
  * Members that returned at other addresses than those in the configuration. The leader updates the configuration when a
- * member has been reachable only at its new address for a while. The URL for clients is taken from the member's own report.
+ * member has been reachable only at its new address for a while. The name and the URL for clients are taken from the
+ * member's own report.
  */
 export class MovedPeers {
   readonly #parts: MovedPeersParts;
-  /** The addresses in the last admitted hello. */
-  readonly #heard = new Map<MemberId, Addresses>();
-  readonly #moved = new Map<MemberId, Addresses>();
+  /** What the last admitted hello reported. */
+  readonly #heard = new Map<MemberId, Whereabouts>();
+  readonly #moved = new Map<MemberId, Whereabouts>();
   /** Where peers were reached before their first hello. */
   readonly #reachedAt = new Map<MemberId, string>();
   #isScheduled = false;
@@ -35,12 +35,13 @@ export class MovedPeers {
     this.#parts = parts;
   }
 
-  admitted({ from, peerUrl, clientUrl }: PeerHello): void {
-    this.#remember(this.#heard, from, { peerUrl, clientUrl });
+  admitted({ from, name, peerUrl, clientUrl }: PeerHello): void {
+    const heard = { name, peerUrl, clientUrl };
+    this.#remember(this.#heard, from, heard);
     const isConfirmed =
       this.#parts.member()?.record(from)?.peerUrl === peerUrl || this.#reachedAt.get(from) === peerUrl;
     this.#reachedAt.delete(from);
-    if (isConfirmed) this.#compare(from, { peerUrl, clientUrl });
+    if (isConfirmed) this.#compare(from, heard);
   }
 
   reached(peer: MemberId, peerUrl: string): void {
@@ -63,18 +64,17 @@ export class MovedPeers {
     map.set(peer, value);
   }
 
-  #compare(peer: MemberId, heard: Addresses): void {
-    if (this.#isRecorded(peer, heard)) return;
-    this.#moved.set(peer, heard);
+  #compare(peer: MemberId, heard: Whereabouts): void {
+    const record = this.#outdatedRecord(peer, heard);
+    if (record === undefined) return;
+    this.#moved.set(peer, updated(record, heard));
     this.#schedule();
   }
 
-  /** Also true if the peer is no member any more. */
-  #isRecorded(peer: MemberId, { peerUrl, clientUrl }: Addresses): boolean {
+  /** Undefined if the record of the peer is right, or if the peer is no member any more. */
+  #outdatedRecord(peer: MemberId, heard: Whereabouts): Whereabouts | undefined {
     const record = this.#parts.member()?.record(peer);
-    return (
-      record === undefined || (record.peerUrl === peerUrl && !hasOtherScheme(record.clientUrl, clientUrl))
-    );
+    return record !== undefined && isOutdated(record, heard) ? record : undefined;
   }
 
   #schedule(): void {
@@ -92,7 +92,7 @@ export class MovedPeers {
   async #update(): Promise<void> {
     const { clock, limits, log } = this.#parts;
     const member = this.#parts.member();
-    for (const [id, heard] of this.#moved) if (this.#isRecorded(id, heard)) this.#moved.delete(id);
+    for (const [id, heard] of this.#moved) if (!this.#outdatedRecord(id, heard)) this.#moved.delete(id);
     if (member?.isLeader !== true || this.#moved.size === 0) return;
     const { configuration, index: expectedIndex } = member.node.configuration;
     if (configuration.outgoing.length > 0) return;
@@ -101,21 +101,12 @@ export class MovedPeers {
     try {
       const deadlineMs = clock.nowMs() + limits.movedPeerMs;
       await changeMembership(member, { expectedIndex, target }, { deadlineMs });
-      for (const [id, addresses] of moved) log.record("peer.moved", { peer: formatId(id), ...addresses });
+      for (const [id, { peerUrl, clientUrl }] of moved) {
+        log.record("peer.moved", { peer: formatId(id), peerUrl, clientUrl });
+      }
     } catch (error) {
       // Another change is in progress, or another member leads. Retried as long as the peer has the new address.
       if (!(error instanceof ReplicaError)) throw error;
     }
   }
 }
-
-/**
- * Whether only the scheme of a URL for clients has changed, from `http` to `https` or back. Otherwise the recorded
- * URL stays, because `rstore member add --client-url` may have named a proxy. Members of 0.1.0 do not report their
- * URL.
- */
-export function hasOtherScheme(recorded: string, told: string): boolean {
-  return recorded !== told && withoutScheme(recorded) === withoutScheme(told);
-}
-
-const withoutScheme = (url: string): string => url.replace(/^https?:/, "");

@@ -3,12 +3,12 @@ import type { Member } from "./member.ts";
 import { changeMembership } from "./member-admin.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { sameMembers } from "./membership.ts";
-import { hasOtherScheme } from "./moved-peers.ts";
 import { ReplicaError } from "./replica-api.ts";
+import { isOutdated, ownWhereabouts, updated } from "./whereabouts.ts";
 
 /**
- * Updates the addresses of the leader in the configuration after it was restarted at others. Those of other members are
- * updated by moved-peers.ts. The only member of a cluster also updates its name, which a restored one needs.
+ * Updates the record of the leader in the configuration after it was restarted at other addresses. The records of other
+ * members are updated by moved-peers.ts. The only member of a cluster always follows its settings, as a restored one must.
  */
 export class OwnAddress {
   readonly #parts: Pick<MemberParts, "clock" | "config" | "limits" | "failed">;
@@ -28,12 +28,11 @@ export class OwnAddress {
     const { configuration, index: expectedIndex } = member.node.configuration;
     const record = member.record(member.id);
     if (record === undefined || configuration.outgoing.length > 0) return;
-    const { name, peerAdvertise: peerUrl, clientAdvertise: clientUrl } = config;
+    const own = ownWhereabouts(config);
     const isAlone = membersOf(configuration).length === 1;
-    const isOther = isAlone && (record.name !== name || record.clientUrl !== clientUrl);
-    if (record.peerUrl === peerUrl && !isOther && !hasOtherScheme(record.clientUrl, clientUrl)) return;
-    const own = { peerUrl, clientUrl, ...(isAlone && { name }) };
-    const target = sameMembers(configuration, new Map([[member.id, own]]));
+    const isOther = isAlone && (record.name !== own.name || record.clientUrl !== own.clientUrl);
+    if (!isOther && !isOutdated(record, own)) return;
+    const target = sameMembers(configuration, new Map([[member.id, isAlone ? own : updated(record, own)]]));
     const deadlineMs = clock.nowMs() + limits.movedPeerMs;
     changeMembership(member, { expectedIndex, target }, { deadlineMs }).catch((error: unknown) => {
       // Another change is in progress. Retried as long as the configuration is wrong.

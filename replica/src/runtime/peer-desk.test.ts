@@ -26,6 +26,7 @@ const hello: PeerHello = {
   durableLastIndex: 1n,
   startedMs: 0n,
   clientUrl: "",
+  name: "",
   clusterVersionSupported: 1,
   clusterVersionMax: 0,
   protocolVersion: 1,
@@ -44,8 +45,7 @@ function deskWith(
   const intake = new RequestIntake({ random: Math.random });
   return new PeerDesk({
     lifecycle,
-    peerUrl: "",
-    clientUrl: "",
+    whereabouts: { name: "", peerUrl: "", clientUrl: "" },
     clock: systemClock,
     startedMs: 0,
     log,

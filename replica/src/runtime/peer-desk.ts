@@ -25,13 +25,13 @@ import { ReplicaError } from "./replica-api.ts";
 import { namesOf, REQUESTS_NAMED_MAX, type RequestContext } from "./request-context.ts";
 import type { RequestIntake } from "./request-intake.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
+import type { Whereabouts } from "./whereabouts.ts";
 
 const FORWARD_METHOD = "rstore.peer.v1.PeerService/Forward";
 
 interface PeerDeskParts {
   readonly lifecycle: Lifecycle;
-  readonly peerUrl: string;
-  readonly clientUrl: string;
+  readonly whereabouts: Whereabouts;
   readonly clock: Clock;
   /** The start of this process in milliseconds since 1970. */
   readonly startedMs: number;
@@ -45,8 +45,7 @@ interface PeerDeskParts {
 /** Answers peers for the member that runs in this replica, if there is one. */
 export class PeerDesk implements PeerHandler {
   readonly #lifecycle: Lifecycle;
-  readonly #peerUrl: string;
-  readonly #clientUrl: string;
+  readonly #whereabouts: Whereabouts;
   readonly #moved: MovedPeers;
   readonly #startedMs: bigint;
   readonly #log: Logger;
@@ -56,13 +55,12 @@ export class PeerDesk implements PeerHandler {
   readonly #diskRefusals: DiskRefusals;
 
   constructor(parts: PeerDeskParts) {
-    const { lifecycle, peerUrl, clientUrl, startedMs, log, limits, metrics, intake, diskRefusals } = parts;
+    const { lifecycle, whereabouts, startedMs, log, limits, metrics, intake, diskRefusals } = parts;
     this.#gate = new PeerGate(limits);
     this.#startedMs = BigInt(Math.trunc(startedMs));
     this.#metrics = metrics;
     this.#lifecycle = lifecycle;
-    this.#peerUrl = peerUrl;
-    this.#clientUrl = clientUrl;
+    this.#whereabouts = whereabouts;
     this.#moved = new MovedPeers({ ...parts, member: () => lifecycle.member });
     this.#log = log;
     this.#intake = intake;
@@ -121,9 +119,8 @@ export class PeerDesk implements PeerHandler {
       durableTerm: term,
       durableLastIndex: lastIndex,
       protocolVersion: PEER_PROTOCOL_VERSION,
-      peerUrl: this.#peerUrl,
       startedMs: this.#startedMs,
-      clientUrl: this.#clientUrl,
+      ...this.#whereabouts,
       ...this.#lifecycle.versions.own,
     };
   }

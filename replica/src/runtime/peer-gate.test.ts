@@ -12,6 +12,7 @@ const hello: PeerHello = {
   durableLastIndex: 50n,
   startedMs: 1n,
   clientUrl: "",
+  name: "",
   clusterVersionSupported: 1,
   clusterVersionMax: 0,
   protocolVersion: PEER_PROTOCOL_VERSION,

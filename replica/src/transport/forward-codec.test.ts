@@ -20,6 +20,7 @@ const hello: PeerHello = {
   durableLastIndex: 1000n,
   startedMs: 1_700_000_000_000n,
   clientUrl: "http://a:4001",
+  name: "",
   clusterVersionSupported: 1,
   clusterVersionMax: 0,
   protocolVersion: 1,

@@ -30,7 +30,7 @@ export function decodeHello(hello: Hello | undefined): PeerHello {
     throw new PeerError("checksum", "the checksum of the hello does not match");
   }
   const { clusterId, from, to, incarnation, durableTerm, durableLastIndex, protocolVersion } = hello;
-  const { peerUrl, startedMs, clientUrl } = hello;
+  const { peerUrl, startedMs, clientUrl, name } = hello;
   if (from === 0n || to === 0n) throw new PeerError("malformed", "the hello lacks a member id");
   return {
     clusterId,
@@ -43,6 +43,7 @@ export function decodeHello(hello: Hello | undefined): PeerHello {
     peerUrl,
     startedMs,
     clientUrl,
+    name,
     ...decodeSupport(hello),
   };
 }

@@ -32,6 +32,7 @@ function hello(incarnation: bigint): PeerHello {
     peerUrl: "",
     startedMs: 0n,
     clientUrl: "",
+    name: "",
     ...support,
   };
 }

@@ -126,6 +126,7 @@ export class RecordingHandler implements PeerHandler {
       peerUrl: this.peerUrl,
       startedMs,
       clientUrl: "",
+      name: "",
       ...this.support,
     };
   }

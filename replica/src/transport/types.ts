@@ -33,6 +33,8 @@ export interface PeerHello extends VersionSupport {
   readonly startedMs: bigint;
   /** The caller's address for clients; empty if an older version does not send it. */
   readonly clientUrl: string;
+  /** The caller's setting `name`; empty if an older version does not send it. */
+  readonly name: string;
 }
 
 /**

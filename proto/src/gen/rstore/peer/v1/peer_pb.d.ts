@@ -99,6 +99,13 @@ export declare type Hello = Message<"rstore.peer.v1.Hello"> & {
    * @generated from field: uint32 cluster_version_max = 13;
    */
   clusterVersionMax: number;
+
+  /**
+   * The caller's setting `name`. If the caller has moved, it is written to the configuration with the URLs.
+   *
+   * @generated from field: string name = 14;
+   */
+  name: string;
 };
 
 /**
