@@ -14,6 +14,8 @@ const programs = {
   prometheus: "apt-get install prometheus",
   promtool: "apt-get install prometheus",
   python3: "apt-get install python3-venv",
+  "sftp-server": "apt-get install openssh-sftp-server",
+  sshfs: "apt-get install sshfs",
 } as const;
 
 type Program = keyof typeof programs;

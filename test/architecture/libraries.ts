@@ -3,14 +3,10 @@ export const libraries: readonly { readonly library: RegExp; readonly places: re
   { library: /^lmdb$/, places: ["replica/src/storage/system", "replica/src/storage/damage.test"] },
   // Loaded only for backups in S3.
   { library: /^@aws-sdk\//, places: ["client/src/cli/backup/targets"] },
-  // Locks that are released when their process ends.
+  // Locks that are released when their process ends, and the check that a file system can map files.
   {
     library: /^node:sqlite$/,
-    places: [
-      "replica/src/storage/system",
-      "operator/src/platform/process/directory-lock",
-      "client/scripts/compile-sources",
-    ],
+    places: ["replica/src/storage/system", "proto/src/program/file-lock", "client/scripts/compile-sources"],
   },
   {
     library: /^@connectrpc\//,

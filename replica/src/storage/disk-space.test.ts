@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { constants, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { DiskSpace, releaseReserveIfFull } from "./disk-space.ts";
 import { systemFiles } from "./system/system-files.ts";
@@ -157,6 +158,14 @@ describe("the reserve", () => {
     freeBytes = 30 * mebibyte;
     expect(await watch().check()).toMatchObject({ state: "ok", hasReserve: true });
     expect(statSync(reserveFile()).size).toBe(2 * mebibyte);
+  });
+
+  it("takes its whole size on a file system that compresses", async () => {
+    await watch().check();
+    const reserve = readFileSync(reserveFile());
+    // With this window, repeated blocks are found, too.
+    const params = { [constants.ZSTD_c_windowLog]: 23 };
+    expect(zstdCompressSync(reserve, { params }).byteLength).toBeGreaterThanOrEqual(reserveMaxBytes);
   });
 
   it("is released at start if the first transaction would not fit", async () => {

@@ -73,14 +73,14 @@ function unlessDeleted(error: unknown): undefined {
 /** Measures the free space and decides which writes are accepted. Simultaneous calls of `check` share one result. */
 export class DiskSpace {
   readonly #options: DiskSpaceOptions;
-  readonly #files: FileSystem;
+  readonly #machine: Machine;
   #report: DiskReport;
   #byDisk: DiskState = "ok";
   #checking: Promise<DiskReport> | undefined;
 
   constructor(options: DiskSpaceOptions) {
     this.#options = options;
-    this.#files = (options.machine ?? systemMachine).files;
+    this.#machine = options.machine ?? systemMachine;
     const usedBytes = options.usage().usedBytes;
     const none = {
       freeBytes: 0,
@@ -107,13 +107,14 @@ export class DiskSpace {
 
   async #check(): Promise<DiskReport> {
     const { directory, faults, reserveFile, usage, quotaBytes } = this.#options;
-    const space = await measureSpace(this.#files, directory, faults).catch(unlessDeleted);
+    const { files } = this.#machine;
+    const space = await measureSpace(files, directory, faults).catch(unlessDeleted);
     if (space === undefined) return this.#report;
     const { freeBytes } = space;
     const store = usage();
     const { usedBytes } = store;
     const reserveBytes = this.#reserveBytes(space);
-    let hasReserve = await isReserved(this.#files, reserveFile, reserveBytes);
+    let hasReserve = await isReserved(files, reserveFile, reserveBytes);
     const lowBytes = 2 * reserveBytes + 16 * mebibyteOf(space);
     const limits = { fullBytes: reserveBytes / 2, lowBytes, spareBytes: reserveBytes / 2 };
     const room = this.#roomFor(store, freeBytes);
@@ -121,11 +122,11 @@ export class DiskSpace {
     this.#byDisk = byDisk;
     const byQuota = usedBytes >= quotaBytes ? "low" : "ok";
     if (byDisk === "full" && hasReserve) {
-      await releaseReserve(this.#files, reserveFile);
+      await releaseReserve(files, reserveFile);
       hasReserve = false;
     }
     if (byDisk !== "full" && !hasReserve && freeBytes > reserveBytes + lowBytes) {
-      hasReserve = await makeReserve(this.#files, reserveFile, reserveBytes);
+      hasReserve = await makeReserve(this.#machine, reserveFile, reserveBytes);
     }
     const state = byDisk === "ok" ? byQuota : byDisk;
     const reason = state === "ok" ? undefined : byDisk === "ok" ? "quota" : "disk";
@@ -205,13 +206,16 @@ async function isReserved(files: FileSystem, path: string, bytes: number): Promi
 }
 
 /** Writes real blocks, since a sparse file would reserve nothing. Returns false if there is no room. */
-async function makeReserve(files: FileSystem, path: string, bytes: number): Promise<boolean> {
+async function makeReserve(machine: Machine, path: string, bytes: number): Promise<boolean> {
+  const { files } = machine;
   if (bytes === 0) return false;
   let file: OpenFile | undefined;
   try {
     file = await files.open(path, "w");
     const block = Buffer.alloc(Math.min(mebibyte, bytes));
     for (let at = 0; at < bytes; at += block.byteLength) {
+      // Equal blocks could be stored only once.
+      machine.makeIncompressible(block);
       await file.write(block.subarray(0, Math.min(block.byteLength, bytes - at)), at);
     }
     await file.sync();

@@ -74,19 +74,32 @@ export async function flushFile(files: FileSystem, path: string): Promise<void> 
 /** Turns an error of the file system into the error that ends the process. */
 export function unusable(directory: string, cause: unknown): FatalError {
   if (cause instanceof FatalError) return cause;
-  const { message, code } = cause as NodeJS.ErrnoException;
+  const error = cause as NodeJS.ErrnoException;
   const reason = diskReason(cause) ?? "directoryUnusable";
   const hint = {
     diskFull: `the disk is full; ${FULL_DISK_ADVICE}`,
     diskFailed: FAILED_DISK_ADVICE,
-    directoryUnusable: adviceFor(code),
+    directoryUnusable: adviceFor(error),
   }[reason];
-  return new FatalError(reason, `the data directory ${directory} cannot be used (${message}): ${hint}`, {
-    cause,
-  });
+  return new FatalError(
+    reason,
+    `the data directory ${directory} cannot be used (${error.message}): ${hint}`,
+    {
+      cause,
+    },
+  );
 }
 
-function adviceFor(code: string | undefined): string {
+const OTHER_FILE_SYSTEM_ADVICE = "use a local file system such as ext4 or XFS, and no shared folder";
+
+export function unmappable(directory: string): FatalError {
+  const message = `the data directory ${directory} cannot be used: its file system can't map files into memory (mmap); ${OTHER_FILE_SYSTEM_ADVICE}`;
+  return new FatalError("directoryUnusable", message);
+}
+
+function adviceFor({ code, syscall }: NodeJS.ErrnoException): string {
+  if (code === "EINVAL" && syscall === "fsync")
+    return `its file system can't flush folders, so a power cut could lose acknowledged writes; ${OTHER_FILE_SYSTEM_ADVICE}`;
   if (code === "EBUSY")
     return "a replica renames and deletes the folders in it, so none of them may be a mount point";
   const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";

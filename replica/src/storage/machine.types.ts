@@ -16,6 +16,10 @@ export interface Machine {
    * Locks the directory until the returned function is called or the process ends. Throws FatalError directoryLocked.
    */
   lockDirectory(file: string, directory: string): () => void;
+  /** Whether the file system of this locked directory can't map files into memory, as `openTables` must. */
+  refusesMappings(directory: string): boolean;
+  /** Fills a block so that it takes its whole size on the disk, also on a file system that compresses, such as ZFS. */
+  makeIncompressible(block: Uint8Array): void;
 }
 
 export type FileCheck =

@@ -6,7 +6,7 @@ import { appliedOf, initialConfiguration, LocalDirectory } from "./data-director
 import { releaseReserveIfFull } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
 import { refuseForeignFiles, removeSnapshots } from "./foreign-files.ts";
-import { flushFile, type Layout, layoutOf, unusable } from "./layout.ts";
+import { flushFile, type Layout, layoutOf, unmappable, unusable } from "./layout.ts";
 import type { FileSystem, Machine } from "./machine.types.ts";
 import { type FoundLog, openLog } from "./open-log.ts";
 import type { OpenContext } from "./open-raft.ts";
@@ -35,6 +35,7 @@ export async function openDataDirectory(path: string, options: OpenOptions): Pro
   const unlock = machine.lockDirectory(layout.lock, layout.directory);
   try {
     await refuseForeignFiles(machine.files, layout);
+    if (machine.refusesMappings(layout.directory)) throw unmappable(layout.directory);
     return await openLocked({ layout, machine, options }, unlock);
   } catch (error) {
     unlock();
@@ -49,17 +50,20 @@ async function makeDirectory(files: FileSystem, path: string): Promise<void> {
       await files.syncFolder(dirname(made));
     }
     // Also if the folder exists: an earlier start may have ended before this flush (B9).
-    await files.syncFolder(dirname(first ?? path)).catch(ignoreUnreadable);
+    await files.syncFolder(dirname(first ?? path)).catch(ignoreForeignParent);
     if (!(await files.stat(path))?.isFolder) throw new Error("it is not a directory");
   } catch (error) {
     throw unusable(path, error);
   }
 }
 
-/** If the parent folder belongs to another user, this process created nothing in it. */
-function ignoreUnreadable(error: unknown): void {
-  const { code } = error as { code?: unknown };
-  if (code !== "EACCES" && code !== "EPERM") throw error;
+/**
+ * This process created nothing in a parent folder that belongs to another user, or that is on a read-only image such as
+ * SquashFS, which can't be flushed. If the data directory itself can't be flushed, the start fails later.
+ */
+function ignoreForeignParent(error: unknown): void {
+  const { code = "" } = error as NodeJS.ErrnoException;
+  if (!["EACCES", "EPERM", "EINVAL", "EROFS"].includes(code)) throw error;
 }
 
 interface Place {

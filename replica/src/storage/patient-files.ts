@@ -61,5 +61,7 @@ export function withPatience(
     openTables: (file, tables) => machine.openTables(file, tables),
     checkDataFile: (file, options) => machine.checkDataFile(file, options),
     lockDirectory: (file, directory) => machine.lockDirectory(file, directory),
+    refusesMappings: (directory) => machine.refusesMappings(directory),
+    makeIncompressible: (block) => machine.makeIncompressible(block),
   };
 }

@@ -55,6 +55,13 @@ export class SimMachine implements Machine {
     return what === undefined ? { kind: "good" } : { kind: "damaged", what };
   }
 
+  refusesMappings(): boolean {
+    return false;
+  }
+
+  /** The simulated disk does not compress, and a file of zeros needs no memory. */
+  makeIncompressible(): void {}
+
   lockDirectory(_file: string, directory: string): () => void {
     const { life } = this.#parts;
     this.#enter();

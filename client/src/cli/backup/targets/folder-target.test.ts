@@ -1,7 +1,8 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { FolderTarget } from "./folder-target.ts";
 
 const entry = { clusterId: "00000000000000c1", afterRevision: 0, revision: 5, timeMs: 0 };
@@ -30,6 +31,32 @@ it("two processes with the same id never write into one file", async () => {
   await second.abort();
   expect(await readAll(target)).toBe("first");
   expect(readdirSync(target.name)).toHaveLength(1);
+});
+
+/** Lets the flush of every folder fail with this code. */
+async function failFlushOfFolders(code: string): Promise<void> {
+  const handle = await open(tmpdir());
+  await handle.close();
+  const spy = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "sync");
+  spy.mockImplementation(async function (this: FileHandle) {
+    if ((await this.stat()).isDirectory()) throw Object.assign(new Error(code), { code });
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
+it("a share that has no flush for folders takes backups", async () => {
+  await failFlushOfFolders("EINVAL");
+  const target = targetForTest();
+  const sink = await target.create(entry);
+  await sink.write(Buffer.from("whole"));
+  await sink.commit();
+  expect(await readAll(target)).toBe("whole");
+});
+
+it("a backup fails if the flush of its folder fails", async () => {
+  await failFlushOfFolders("EIO");
+  const sink = await targetForTest().create(entry);
+  await expect(sink.commit()).rejects.toThrow("can't be written: EIO");
 });
 
 it("errors name the file", async () => {

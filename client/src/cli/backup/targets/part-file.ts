@@ -45,9 +45,7 @@ export class PartFile implements BackupSink {
       await this.#file.sync();
       await this.#file.close();
       await rename(this.#part, this.name);
-      const folder = await open(dirname(this.name));
-      await folder.sync();
-      await folder.close();
+      await flushFolder(dirname(this.name));
     } catch (cause) {
       throw this.#error(cause);
     }
@@ -60,5 +58,17 @@ export class PartFile implements BackupSink {
   async abort(): Promise<void> {
     await this.#file.close().catch(() => {});
     await rm(this.#part, { force: true });
+  }
+}
+
+/** Some shares, such as those of VirtualBox and older SMB clients, can't flush a folder. Their server keeps the names. */
+async function flushFolder(path: string): Promise<void> {
+  const folder = await open(path);
+  try {
+    await folder.sync();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
+  } finally {
+    await folder.close();
   }
 }

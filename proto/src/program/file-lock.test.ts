@@ -1,0 +1,33 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { assert, expect, it, onTestFinished, vi } from "vitest";
+import { lockFile } from "./file-lock.ts";
+
+function fileForTest(): string {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-lock-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return join(folder, "lock");
+}
+
+it("a lock has one holder at a time, and leaves no other file", () => {
+  const file = fileForTest();
+  for (let turn = 0; turn < 2; turn++) {
+    const lock = lockFile(file);
+    assert(lock.kind === "taken");
+    expect(lockFile(file).kind).toBe("held");
+    lock.release();
+  }
+  expect(readdirSync(dirname(file))).toEqual(["lock"]);
+});
+
+it("a file system without locks is not taken for another holder", () => {
+  const file = fileForTest();
+  const exec = vi.spyOn(DatabaseSync.prototype, "exec").mockImplementation(() => {
+    throw Object.assign(new Error("database is locked"), { errcode: 5 });
+  });
+  onTestFinished(() => exec.mockRestore());
+  expect(lockFile(file).kind).toBe("unsupported");
+  expect(readdirSync(dirname(file))).toEqual(["lock"]);
+});

@@ -1,0 +1,36 @@
+import { rmSync, statfsSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+
+/** SQLITE_IOERR_SHMMAP: the index of a write-ahead log could not be mapped. */
+const MAPPING_FAILED = 5386;
+
+/** On a disk with less space, a write through a mapping could end the process with SIGBUS. */
+const FREE_MIN_BYTES = 4 * 1024 * 1024;
+
+/**
+ * Whether the file system of a locked directory is known to refuse shared mappings. lmdb-js would end the process with
+ * SIGSEGV. Node.js has no mmap, so SQLite is asked to map a small file in the same way.
+ */
+export function refusesMappings(directory: string): boolean {
+  const { bavail, bsize } = statfsSync(directory);
+  if (bavail * bsize < FREE_MIN_BYTES) return false;
+  const file = join(directory, "mapping-probe");
+  // A start that was killed may have left these files.
+  const remove = (): void => {
+    for (const suffix of ["", "-wal", "-shm", "-journal"]) rmSync(file + suffix, { force: true });
+  };
+  remove();
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(file);
+    database.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA user_version;");
+    return false;
+  } catch (error) {
+    // Other causes, such as a disk without free inodes, get their own message later.
+    return (error as { errcode?: number }).errcode === MAPPING_FAILED;
+  } finally {
+    database?.close();
+    remove();
+  }
+}
