@@ -1,6 +1,7 @@
 import { availableParallelism, freemem, loadavg, release, totalmem } from "node:os";
 import type { Console } from "./console/console.ts";
 import type { ReplicaEvents } from "./events.ts";
+import { memoryUsage } from "./metrics/memory-usage.ts";
 import type { Metrics } from "./metrics.ts";
 import type { DiagnosticDocument } from "./rpc/diagnostics-service.ts";
 import type { ReplicaConfig } from "./runtime/config.ts";
@@ -40,7 +41,7 @@ function describeProcess(): unknown {
     release: release(),
     pid,
     uptimeSeconds: Math.round(process.uptime()),
-    memory: process.memoryUsage(),
+    memory: memoryUsage(),
     resources: process.resourceUsage(),
     flags: process.execArgv,
     machine: {

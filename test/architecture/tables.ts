@@ -233,7 +233,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/stop-signals.ts", imports: [] },
   { name: "replica/src/assemble-replica.ts", imports: wired },
   { name: "replica/src/serve-console.ts", imports: wired },
-  { name: "replica/src/diagnose.ts", imports: [], types: wired },
+  { name: "replica/src/diagnose.ts", imports: ["replica/src/metrics"], types: wired },
   {
     name: "replica/src/server.ts",
     imports: [

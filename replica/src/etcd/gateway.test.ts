@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
 
 let etcd: EtcdHarness;
@@ -159,6 +159,15 @@ it("serves its memory use as a metric for `etcdctl check datascale`", async () =
   const answer = await fetch(`${etcd.baseUrl}/metrics`);
   expect(answer.headers.get("content-type")).toMatch(/^text\/plain/);
   expect(await answer.text()).toMatch(/^process_resident_memory_bytes \d+$/m);
+});
+
+it("leaves its memory use out where /proc is missing", async () => {
+  const measure = vi.spyOn(process, "memoryUsage").mockImplementation(() => {
+    throw new Error("ENOENT: no such file or directory, uv_resident_set_memory");
+  });
+  onTestFinished(() => measure.mockRestore());
+  const answer = await fetch(`${etcd.baseUrl}/metrics`);
+  expect([answer.status, await answer.text()]).toEqual([200, "\n"]);
 });
 
 it("answers /version with the three fields of etcd 3.6", async () => {

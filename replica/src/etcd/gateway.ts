@@ -6,6 +6,7 @@ import { codeToString } from "@connectrpc/connect/protocol-connect";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@rstore/proto/etcd/rpc";
 import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
+import { memoryUsage } from "../metrics/memory-usage.ts";
 import { connectErrorFromThrown, type ReportTo } from "../rpc/call-context.ts";
 import type { PlainHandler, PlainShared } from "../rpc/client-api.ts";
 import { firstValue } from "../rpc/first-value.ts";
@@ -136,7 +137,8 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
 /** The only metric that `etcdctl` reads. All others are on the metrics port. */
 function memoryAnswer(): PlainAnswer {
   const name = "process_resident_memory_bytes";
-  const body = `# TYPE ${name} gauge\n${name} ${process.memoryUsage.rss()}`;
+  const bytes = memoryUsage()?.rss;
+  const body = bytes === undefined ? "" : `# TYPE ${name} gauge\n${name} ${bytes}`;
   return { status: 200, body, headers: { "content-type": "text/plain; version=0.0.4" } };
 }
 
