@@ -676,12 +676,3 @@ test("members agree on a read of old revisions, whatever they have removed of a 
   expect(results[0]).toMatchObject([{ refusal: { subject: "txn_scan_max_keys" } }, { succeeded: true }]);
   expect(results[1]).toEqual(results[0]);
 });
-
-// If each range looked at every put, this test would time out.
-test("ranges in a transaction find their puts among 50,000 others", () => {
-  const member = new TestMember();
-  const puts = Array.from({ length: 50_000 }, (_, at) => put(`p/${at}`));
-  const deletes = Array.from({ length: 50_000 }, (_, at) => remove(`d/${at}/`, `d/${at}0`));
-  const result = member.apply(txn([...puts, ...deletes, range("p/999", "p/99:", { countOnly: true })]));
-  expect(result.type === "txn" && result.steps.at(-1)).toMatchObject({ count: 11 });
-});

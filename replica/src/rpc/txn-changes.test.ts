@@ -1,5 +1,6 @@
+import { CountedTexts } from "@rstore/proto/testing/counted-texts";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { TxnOperation, TxnStep } from "../apply/operation.ts";
 import { changedTwice } from "./txn-changes.ts";
 
@@ -24,14 +25,27 @@ test("a key that is put and deleted is found among 200,000 deletes, in either or
   expect(changedTwice(txn([deletes, put("k7")], []))).toBe("k7");
 });
 
-// If each put were compared with each range, this test would time out.
-test("a put in a deleted range is found among 100,000 puts and 100,000 ranges", () => {
-  const steps = Array.from({ length: 100_000 }, (_, at) => [
+test("the check for duplicate keys does not compare each put with each deleted range", () => {
+  const count = 1000;
+  const steps = Array.from({ length: count }, (_, at) => [
     put(`${at}.`),
     delRange(`${at}/`, `${at}0`),
   ]).flat();
   expect(changedTwice(txn(steps, []))).toBeUndefined();
   expect(changedTwice(txn([put("7/a"), ...steps], []))).toBe("7/a");
+
+  const texts = new CountedTexts();
+  const spy = vi.spyOn(Buffer.prototype, "toString").mockImplementation(function (this: unknown) {
+    return texts.of(String.fromCharCode(...(this as Buffer)));
+  });
+  try {
+    changedTwice(txn(steps, []));
+  } finally {
+    spy.mockRestore();
+  }
+  // The lower bound shows that the comparisons were counted. All pairs would take count² of them.
+  expect(texts.comparisons).toBeGreaterThan(count);
+  expect(texts.comparisons).toBeLessThan(5 * count * Math.log2(count));
 });
 
 /** The puts and deletes of every possible run. */
