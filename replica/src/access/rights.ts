@@ -6,11 +6,9 @@ import type { Need } from "./needs.ts";
 export const ROOT = "root";
 
 export interface LeasedKeys {
-  /** The first attached key that is not below `from`. */
-  firstFrom(lease: bigint, from: Uint8Array): Uint8Array | undefined;
+  /** Whether the set has every key that is attached to the lease. */
+  areWithin(lease: bigint, keys: KeySet): boolean;
 }
-
-const NO_KEY = new Uint8Array(0);
 
 /** What one user may do. */
 export class Rights {
@@ -44,26 +42,13 @@ export class Rights {
       case "write":
         return this.#write.includes(need.range);
       case "write-leased":
-        return this.#writesAll(need.lease, leased);
+        return leased.areWithin(need.lease, this.#write);
       case "user":
         return need.name === this.#user;
       case "role":
         return this.#roles.has(need.name);
       case "root":
         return false;
-    }
-  }
-
-  /** Takes one step for each permitted interval and not for each key, because a lease may have a million keys. */
-  #writesAll(lease: bigint, leased: LeasedKeys): boolean {
-    let from: Uint8Array = NO_KEY;
-    for (;;) {
-      const key = leased.firstFrom(lease, from);
-      if (key === undefined) return true;
-      const end = this.#write.endAround(key);
-      if (end === undefined) return false;
-      if (end === "none") return true;
-      from = end;
     }
   }
 }

@@ -1,7 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ACCESS_MAX_BYTES } from "../mvcc/limits.ts";
 import type { AccessChange } from "./access-change.ts";
-import type { Caller, WriteOperation } from "./operation.ts";
+import type { Caller, PutOperation, WriteOperation } from "./operation.ts";
 import { TestMember } from "./testing/test-member.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -200,4 +200,51 @@ test("users and roles together have a limit, which deleting makes room for", () 
   expect(add(count)).toMatchObject({ refusal: { reason: "limit", subject: "access_max_bytes" } });
   member.apply({ type: "access", change: { action: "delete-role", role: name(0) } });
   expect(add(count).type).toBe("access");
+});
+
+/** Alice has a permission for each of `count` single keys, and all of them are attached to lease 1. */
+function memberWithLeasedKeys(count: number) {
+  const member = securedMember();
+  const root = by(member, "root");
+  member.apply({ type: "lease-grant", lease: 1n, ttlMs: 1000, ...root });
+  const puts = Array.from({ length: count }, (_, at) => ({ ...put(`k/${at}`), lease: 1n }) as PutOperation);
+  for (const one of puts) {
+    const permission = { right: "write", start: one.key, end: undefined } as const;
+    member.apply({ type: "access", change: { action: "grant-keys", role: "writer", permission }, ...root });
+    member.apply({ ...one, ...root });
+  }
+  return { member, puts };
+}
+
+test("the keys of a lease are read once for many puts of a user with many permissions", () => {
+  const { member, puts } = memberWithLeasedKeys(100);
+  const alice = by(member, "alice");
+  const scans = vi.spyOn(member.applier.store.overlay, "scan");
+  const txn = { type: "txn", compares: [], success: puts, failure: [], ...alice } as const;
+  expect(reasonOf(member, txn)).toBe("applied");
+  for (let at = 0; at < puts.length; at++) {
+    expect(reasonOf(member, { ...put(`a/${at}`), lease: 1n, ...alice } as WriteOperation)).toBe("applied");
+  }
+  expect(scans.mock.calls.length).toBeLessThan(2 * puts.length);
+});
+
+test("the right to a lease follows its keys and the permissions, also after an earlier check succeeded", () => {
+  const { member, puts } = memberWithLeasedKeys(20);
+  const root = by(member, "root");
+  const attach = () => reasonOf(member, { ...puts[0]!, ...by(member, "alice") });
+  expect(attach()).toBe("applied");
+  member.apply({ ...put("z"), lease: 1n, ...root } as WriteOperation);
+  expect(attach()).toBe("permission-denied");
+  member.apply({ ...put("z"), ...root });
+  expect(attach()).toBe("applied");
+
+  member.apply({ type: "access", change: { action: "add-user", user: "bob", password: "hash" }, ...root });
+  expect(attach()).toBe("applied");
+  expect(reasonOf(member, { type: "lease-revoke", lease: 1n, ...by(member, "bob") })).toBe(
+    "permission-denied",
+  );
+
+  const range = { start: puts[7]!.key, end: undefined };
+  member.apply({ type: "access", change: { action: "revoke-keys", role: "writer", range }, ...root });
+  expect(attach()).toBe("permission-denied");
 });

@@ -241,6 +241,7 @@ export class AccessState {
   /** Ends a change. */
   #configure(settings: Partial<AccessSettings>): undefined {
     this.#rights.clear();
+    this.#store.leaseKeys.forgetChecks();
     this.#settings = { ...this.#settings, ...settings, revision: this.revision + 1 };
     const record = encodeSettings(this.#settings);
     this.#store.mixData(record);

@@ -7,10 +7,24 @@ const END = bytesFromText("leased0");
 const HEAD_BYTES = PREFIX.length + 8;
 const NOTHING = new Uint8Array(0);
 
+/** A successful check is remembered if it took more lookups than this. Most take two, and need no memory. */
+const CHEAP_CHECK_MAX_LOOKUPS = 8;
+/** After this many checks were remembered, all of them are forgotten. */
+const REMEMBERED_MAX_CHECKS = 10_000;
+
+/** A set of keys that never changes, such as those that a user may write. */
+export interface KeyIntervals {
+  /** The end of the interval with this key: undefined if the key is missing, "none" if all later keys are in the set. */
+  endAround(key: Uint8Array): Uint8Array | "none" | undefined;
+}
+
 /** The keys that are attached to each lease. */
 export class LeaseKeys {
   readonly #overlay: Overlay;
   readonly #writer = new ByteWriter();
+  /** For some leases, the sets that are known to have all their keys. `moved` keeps this true, so no result depends on it. */
+  readonly #within = new Map<bigint, Set<KeyIntervals>>();
+  #rememberedChecks = 0;
 
   constructor(overlay: Overlay) {
     this.#overlay = overlay;
@@ -20,11 +34,46 @@ export class LeaseKeys {
   moved(key: Uint8Array, from: bigint, to: bigint): void {
     if (from === to) return;
     if (from !== 0n) this.#overlay.delete("meta", this.#record(from, key));
-    if (to !== 0n) this.#overlay.set("meta", this.#record(to, key), NOTHING);
+    if (to === 0n) return;
+    this.#overlay.set("meta", this.#record(to, key), NOTHING);
+    const sets = this.#within.get(to);
+    if (sets === undefined) return;
+    for (const keys of sets) if (keys.endAround(key) === undefined) sets.delete(keys);
+  }
+
+  /**
+   * Whether the set has every key of the lease. Takes one lookup for each interval and not for each key, because a lease
+   * may have a million keys. Each put with the lease asks again, so the result of many lookups is remembered.
+   */
+  areWithin(lease: bigint, keys: KeyIntervals): boolean {
+    if (this.#within.get(lease)?.has(keys)) return true;
+    let lookups = 0;
+    let from: Uint8Array | "none" | undefined = NOTHING;
+    while (from !== "none") {
+      lookups++;
+      const key = this.#firstFrom(lease, from);
+      if (key === undefined) break;
+      from = keys.endAround(key);
+      if (from === undefined) return false;
+    }
+    if (lookups > CHEAP_CHECK_MAX_LOOKUPS) this.#remember(lease, keys);
+    return true;
+  }
+
+  /** Frees the memory of the sets that were given to `areWithin`. */
+  forgetChecks(): void {
+    this.#within.clear();
+    this.#rememberedChecks = 0;
+  }
+
+  #remember(lease: bigint, keys: KeyIntervals): void {
+    if (this.#rememberedChecks >= REMEMBERED_MAX_CHECKS) this.forgetChecks();
+    this.#rememberedChecks++;
+    this.#within.set(lease, (this.#within.get(lease) ?? new Set()).add(keys));
   }
 
   /** The first attached key that is not below `from`. */
-  firstFrom(lease: bigint, from: Uint8Array): Uint8Array | undefined {
+  #firstFrom(lease: bigint, from: Uint8Array): Uint8Array | undefined {
     const range = { start: this.#record(lease, from), end: this.#endOf(lease) };
     for (const [record] of this.#overlay.scan("meta", range)) return record.subarray(HEAD_BYTES);
     return undefined;
