@@ -61,16 +61,20 @@ export class Leases {
   }
 
   grant(lease: bigint, ttlMs: number): WriteResult {
-    const { state, due } = this.#parts;
     if (this.get(lease) !== undefined) return { type: "refused", refusal: { reason: "lease-exists", lease } };
-    if (state.leases >= LEASES_MAX) {
+    if (this.#parts.state.leases >= LEASES_MAX) {
       return { type: "refused", refusal: { reason: "limit", subject: "leases_max", limit: LEASES_MAX } };
     }
-    const deadlineMs = state.timeMs + ttlMs;
-    state.countLeases(1);
-    due.add({ atMs: deadlineMs, kind: "lease", id: lease });
-    this.#set(lease, { ttlMs, deadlineMs, filedMs: deadlineMs });
+    this.#add(lease, ttlMs);
     return { type: "lease-grant", lease, ttlMs };
+  }
+
+  /**
+   * Adds a lease during a restore, unless it exists. The limit on leases does not apply, because the keys of a refused lease
+   * would never expire.
+   */
+  adopt(lease: bigint, ttlMs: number): void {
+    if (this.get(lease) === undefined) this.#add(lease, ttlMs);
   }
 
   renew(lease: bigint): WriteResult {
@@ -105,6 +109,14 @@ export class Leases {
     const key = numberedKey(PREFIX, lease);
     store.overlay.delete("meta", key);
     store.mixData(key);
+  }
+
+  #add(lease: bigint, ttlMs: number): void {
+    const { state, due } = this.#parts;
+    const deadlineMs = state.timeMs + ttlMs;
+    state.countLeases(1);
+    due.add({ atMs: deadlineMs, kind: "lease", id: lease });
+    this.#set(lease, { ttlMs, deadlineMs, filedMs: deadlineMs });
   }
 
   #set(lease: bigint, { ttlMs, deadlineMs, filedMs }: Lease): void {

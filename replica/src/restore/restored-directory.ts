@@ -88,7 +88,7 @@ export class RestoredDirectory {
   }
 
   async addLease({ id, ttlMs }: BackupLease): Promise<void> {
-    this.#applier.operations.leases.grant(id, ttlMs);
+    this.#applier.operations.leases.adopt(id, ttlMs);
     await this.#maybeFlush();
   }
 
@@ -106,7 +106,7 @@ export class RestoredDirectory {
   async finish(revision: bigint, ownedLike = this.#directory.path): Promise<void> {
     const { store, operations } = this.#applier;
     for (let lease = store.leaseKeys.leaseAfter(0n); lease !== undefined; ) {
-      if (operations.leases.get(lease) === undefined) operations.leases.grant(lease, ENDED_LEASE_TTL_MS);
+      operations.leases.adopt(lease, ENDED_LEASE_TTL_MS);
       await this.#maybeFlush();
       lease = store.leaseKeys.leaseAfter(lease);
     }
