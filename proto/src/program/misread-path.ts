@@ -18,3 +18,20 @@ export function misreadPath(path: string, cwd = "."): string | undefined {
   const what = misreadings.find(([pattern]) => pattern.test(path))?.[1];
   return what === undefined || existsSync(resolve(cwd, path)) ? undefined : `${JSON.stringify(path)} ${what}`;
 }
+
+/** `LS0tLS1CRUdJT` is `-----BEGIN` in base64. A JSON Web Token begins with `{"` in base64. */
+const secrets: readonly (readonly [pattern: RegExp, what: string])[] = [
+  [/-----BEGIN |^\W*LS0tLS1CRUdJT/, "a key or certificate"],
+  [/^\W*eyJ[\w-]+\.[\w-]+\.[\w-]+\W*$/, "a token"],
+  [/^\s*[0-9a-f]{64}\s*$/i, "an encryption key"],
+];
+
+/**
+ * Returns a message if `path` is the contents of a secret file instead of its name. The message leaves the value out, whereas
+ * the error of a failed read would copy it into logs and mails. A path that exists is accepted.
+ */
+export function secretAsPath(path: string, cwd = "."): string | undefined {
+  const what = secrets.find(([pattern]) => pattern.test(path))?.[1];
+  if (what === undefined || existsSync(resolve(cwd, path))) return undefined;
+  return `the value is ${what}, not the path of a file: write it to a file, and give the path`;
+}

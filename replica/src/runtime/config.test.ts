@@ -237,3 +237,11 @@ describe("TLS", () => {
     expect(problem(() => loadConfig(flags, {}))).toContain(expected);
   });
 });
+
+test.each(["", "\n"])("a key in place of its path is refused and not printed (ending with %j)", (end) => {
+  const key = `-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----${end}`;
+  const flags = { clientTls: "required", clientTlsCertFile: "a.crt" };
+  expect(() => loadConfig(flags, { RSTORE_CLIENT_TLS_KEY_FILE: key })).toThrow(
+    /^RSTORE_CLIENT_TLS_KEY_FILE: the value is a key or certificate, not the path of a file: write it to a file, and give the path$/,
+  );
+});

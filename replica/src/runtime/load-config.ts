@@ -1,4 +1,4 @@
-import { misreadPath } from "@rstore/proto/program/misread-path";
+import { misreadPath, secretAsPath } from "@rstore/proto/program/misread-path";
 import { FatalError } from "../errors.ts";
 import { type ConfigKey, configSchema, environmentName, flagName, type ReplicaConfig } from "./config.ts";
 import { readConfigFile } from "./config-file.ts";
@@ -38,6 +38,8 @@ function readValue(key: string, { value, place }: Given): unknown {
   }
   if (value === null) return undefined;
   if (typeof value !== "string") return value;
+  const secret = key.endsWith("File") ? secretAsPath(value) : undefined;
+  if (secret !== undefined) throw invalidConfiguration(`${place}: ${secret}`);
   if (value.includes("\uFFFD")) throw invalidConfiguration(`${place}: ${JSON.stringify(value)} is not UTF-8`);
   const problem = key.endsWith("File") && value.trim() !== "" ? misreadPath(value) : undefined;
   if (problem !== undefined) throw invalidConfiguration(`${place}: ${problem}`);

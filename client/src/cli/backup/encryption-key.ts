@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { secretAsPath } from "@rstore/proto/program/misread-path";
 import type { CliIo } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 
@@ -12,7 +13,8 @@ export function readEncryptionKey(io: CliIo, path: string | undefined): Uint8Arr
   try {
     bytes = readFileSync(resolve(io.cwd, path));
   } catch (cause) {
-    throw new CliError(exitCodes.usage, `--encryption-key-file: ${(cause as Error).message}`, { cause });
+    const problem = secretAsPath(path, io.cwd) ?? (cause as Error).message;
+    throw new CliError(exitCodes.usage, `--encryption-key-file: ${problem}`, { cause });
   }
   if (bytes.length === KEY_BYTES) return bytes;
   // PowerShell writes byte-order marks and UTF-16.
