@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -17,6 +17,16 @@ test("missing folders are created, and the first one is named", async () => {
   writeFileSync(join(root, "file"), "");
   await expect(makeFolder(join(root, "file", "d"))).rejects.toThrow(join(root, "file"));
 });
+
+test.each(["link", "link/", "link/below"])(
+  "a link without its target is named as the cause (%s)",
+  async (path) => {
+    const root = mkdtempSync(join(tmpdir(), "rstore-folder-"));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    symlinkSync("unmounted", join(root, "link"));
+    await expect(makeFolder(join(root, path))).rejects.toThrow("is a link to unmounted, which is missing");
+  },
+);
 
 test.skipIf(announced(!existsSync("/proc/self") && "they need /proc"))(
   "a folder that can't be created in /proc is an error",

@@ -70,6 +70,9 @@ describe("the plan of a restore", () => {
       "the oldest full copy in /b is of revision 10 (1970-01-01T00:10:00.000Z)",
     );
     expect(() => plan("10-20")).toThrow("/b has only increments: the full copy before them is missing");
+    expect(() => planRestore([entry("10-20")], "/b/x.backup")).toThrow(
+      "is an increment, which needs the backups before it: give the folder",
+    );
     expect(() => planRestore([], "/b")).toThrow("/b has no backup");
   });
 

@@ -160,8 +160,13 @@ function isFurther(
 
 function noCopy(copies: readonly BackupEntry[], place: string, wanted: number): BackupError {
   const oldest = copies.at(-1);
-  if (oldest === undefined)
-    return new BackupError(`${place} has only increments: the full copy before them is missing`);
+  if (oldest === undefined) {
+    return new BackupError(
+      place.endsWith(".backup")
+        ? `${place} is an increment, which needs the backups before it: give the folder that has all of them`
+        : `${place} has only increments: the full copy before them is missing`,
+    );
+  }
   const time = new Date(oldest.timeMs).toISOString();
   return new BackupError(
     `the oldest full copy in ${place} is of revision ${oldest.revision} (${time}): revision ${wanted} can't be restored`,
