@@ -1,6 +1,11 @@
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
+import { cleanEnvironment } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
+
+const program = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
 
 it("a member that hears its leader but can't connect to it is not ready, and its metrics say so (C1)", async () => {
   const cluster = await clusterForTest(3, { proxied: true });
@@ -20,4 +25,31 @@ it("a member that hears its leader but can't connect to it is not ready, and its
   links.heal();
   await follower.ready();
   await eventually("the problem is gone", async () => !problem.test(await read("/metrics")));
+});
+
+it("health --members names a follower that can't connect to the other follower, since they could elect no leader", async () => {
+  const cluster = await clusterForTest(3, { proxied: true });
+  const links = cluster.links!;
+  const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
+  const health = () =>
+    new Promise<{ code: unknown; stdout: string }>((resolve) => {
+      const argv = [program, "--endpoints", endpoints, "health", "--members"];
+      execFile(process.execPath, argv, { env: cleanEnvironment() }, (error, stdout) =>
+        resolve({ code: error?.code ?? 0, stdout }),
+      );
+    });
+
+  // The followers are chosen again in each attempt, because a busy machine can cause an election.
+  await eventually("the missing connection is reported", async () => {
+    const leader = await cluster.leader();
+    const [from, to] = cluster.replicas.filter((replica) => replica !== leader);
+    links.heal();
+    links.refuse(from!.name, to!.name);
+    links.reset();
+    const { code, stdout } = await health();
+    return code === 6 && stdout.includes(`has no connection to member ${to!.name},`);
+  });
+
+  links.heal();
+  await eventually("all members are healthy", async () => (await health()).code === 0);
 });

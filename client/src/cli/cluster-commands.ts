@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
@@ -233,6 +234,7 @@ function statusJson({ endpoint, result, error }: EndpointResult<ReplicaStatus>):
     term: header.term,
     revision: header.revision,
     ...status,
+    disconnectedVoters: status.disconnectedVoters.map(idText),
   };
 }
 
@@ -300,11 +302,11 @@ function addHealth(program: Command, io: CliIo): void {
     .action(async (flags: { readonly write?: boolean; readonly members?: boolean }, command: Command) => {
       const context = new CommandContext(io, command);
       const endpoints = await allEndpoints(context, flags.members !== true);
-      const all = await Promise.all(
+      const asked = await Promise.all(
         endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
       );
-      throwIfCallerRefused(all);
-      const healthy = ({ error, status }: Health) => error === undefined && status?.problems.length === 0;
+      throwIfCallerRefused(asked);
+      const all = flags.members === true ? await withMissingLinks(context, asked) : asked;
       await context.print(
         all.map((one) => ({
           endpoint: one.endpoint,
@@ -341,6 +343,10 @@ interface Health extends EndpointResult<{ readonly tookMs: number }> {
   readonly status?: ReplicaStatus;
 }
 
+function healthy({ error, status }: Health): boolean {
+  return error === undefined && status?.problems.length === 0;
+}
+
 /** Also asks the replica for its problems, because they often explain why the request failed. */
 async function askHealth(context: CommandContext, endpoint: string, write: boolean): Promise<Health> {
   const { probe } = await import("./probe.ts");
@@ -351,6 +357,34 @@ async function askHealth(context: CommandContext, endpoint: string, write: boole
   const { result, error = asked.error } = probed;
   const status = asked.result;
   return { endpoint, ...(result && { result }), ...(error && { error }), ...(status && { status }) };
+}
+
+const linkPollMs = 200;
+
+/**
+ * Adds a problem to each healthy voter that has no connection to another healthy one. Such a cluster serves, but may elect
+ * no new leader. Members take a moment to dial one that has just started, so a connection counts as missing only after the timeout.
+ */
+async function withMissingLinks(context: CommandContext, asked: readonly Health[]): Promise<Health[]> {
+  const deadlineMs = performance.now() + context.options.timeout;
+  const others = asked.filter(healthy).flatMap(({ status }) => status ?? []);
+  return Promise.all(
+    asked.map(async (one) => {
+      if (one.status === undefined || !healthy(one)) return one;
+      const missingAt = (status: ReplicaStatus | undefined) =>
+        others.filter(({ header }) => status?.disconnectedVoters.includes(header.memberId));
+      let missing = missingAt(one.status);
+      while (missing.length > 0 && performance.now() < deadlineMs) {
+        await sleep(linkPollMs);
+        missing = missingAt((await askStatus(context, one.endpoint, silentMemberMs)).result ?? one.status);
+      }
+      const problems = missing.map(
+        ({ name, header }) =>
+          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls and DNS for its peer port`,
+      );
+      return { ...one, status: { ...one.status, problems: [...one.status.problems, ...problems] } };
+    }),
+  );
 }
 
 /** A replica reads all its data to compute the hash. By default it ends every request after a minute. */

@@ -26,6 +26,7 @@ const status: ReplicaStatus = {
   logBytesUsed: 3,
   diskBytesAvailable: 4,
   hasRoom: true,
+  disconnectedVoters: [],
   diskRefused: false,
   problems: [],
   clusterVersion: 1,

@@ -93,6 +93,7 @@ export class FakeReplica implements ReplicaApi, StateReads {
       logBytesUsed: 8192,
       diskBytesAvailable: 1 << 30,
       hasRoom: true,
+      disconnectedVoters: [],
       diskRefused: false,
       problems: [],
       clusterVersion: 1,

@@ -63,6 +63,7 @@ function statusResponse(api: ReplicaApi): MessageInitShape<typeof StatusResponse
     clusterVersion: status.clusterVersion,
     clusterVersionSupported: status.clusterVersionSupported,
     clusterVersionHeldBackBy: [...status.clusterVersionHeldBackBy],
+    disconnectedVoters: [...status.disconnectedVoters],
   };
 }
 

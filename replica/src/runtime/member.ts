@@ -217,6 +217,12 @@ export class Member {
     );
   }
 
+  /** The other voters to which this voter has no connection. Followers need each other only in an election. */
+  get disconnectedVoters(): MemberId[] {
+    const { voters } = this.node.configuration.configuration;
+    return voters.includes(this.id) ? voters.filter((id) => this.#parts.transport.isDisconnected(id)) : [];
+  }
+
   get #leaderContact(): LeaderContact {
     if (this.leader === NO_MEMBER) return "unknown";
     return this.#parts.transport.isDisconnected(this.leader) ? "unreachable" : "reachable";

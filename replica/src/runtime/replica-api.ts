@@ -188,6 +188,8 @@ export interface ReplicaStatus {
   readonly clusterVersionSupported: number;
   /** The members that prevent the next cluster version that this replica supports, with the reasons. */
   readonly clusterVersionHeldBackBy: readonly string[];
+  /** The other voters to which this voter has no connection. */
+  readonly disconnectedVoters: readonly bigint[];
 }
 
 export interface HashAnswer {

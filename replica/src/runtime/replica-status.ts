@@ -45,6 +45,7 @@ export function replicaStatus(parts: StatusParts): ReplicaStatus {
     clusterVersion: member?.clusterVersion.applied ?? 0,
     clusterVersionSupported: parts.versions.own.clusterVersionSupported,
     clusterVersionHeldBackBy: member?.clusterVersion.waitsFor() ?? [],
+    disconnectedVoters: member?.disconnectedVoters ?? [],
   };
 }
 

@@ -33,6 +33,7 @@ export function replicaReading(changes: Partial<ReplicaReading> = {}): ReplicaRe
       logBytesUsed: 8192,
       diskBytesAvailable: 1 << 30,
       hasRoom: true,
+      disconnectedVoters: [],
       diskRefused: false,
       problems: [],
       clusterVersion: 1,

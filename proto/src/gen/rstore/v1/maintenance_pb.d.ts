@@ -172,6 +172,13 @@ export declare type StatusResponse = Message<"rstore.v1.StatusResponse"> & {
    * @generated from field: bool has_room = 25;
    */
   hasRoom: boolean;
+
+  /**
+   * The other voters to which this voter has no connection, because they are down or can't be reached from here.
+   *
+   * @generated from field: repeated fixed64 disconnected_voters = 26;
+   */
+  disconnectedVoters: bigint[];
 };
 
 /**
