@@ -1,25 +1,16 @@
 import { join } from "node:path";
-import { rulesFile } from "@rstore/charts/render/rules";
 import { fasterTiming } from "@rstore/charts/timing";
 import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
-import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { FreezableDisk, freezeMissing } from "./freezable-disk.ts";
 import { Load } from "./load.ts";
-import { Prometheus } from "./prometheus.ts";
+import { prometheusForTest, storeLabels } from "./use-prometheus.ts";
 
 const missing = missingProgram("prometheus") ?? (await freezeMissing());
 
-const namespace = "frozen";
 const patience = { timeoutMs: 60_000, intervalMs: 250 };
-
-/** A scrape target with the labels that a PodMonitor would add. */
-function targetOf({ name, metricsPort }: ReplicaProcess): object {
-  const labels = { namespace, store: "disk", replica: name, pod: name };
-  return { targets: [`127.0.0.1:${metricsPort}`], labels };
-}
 
 describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_000 }, () => {
   it("transfers leadership, raises RstoreDiskStalled, exits with code 75, and recovers (B12)", async () => {
@@ -31,9 +22,7 @@ describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_
     await cluster.bootstrap(leader);
     await cluster.change({ add: others });
     expect(await cluster.leader()).toBe(leader);
-    const scraped = { job_name: "rstore", static_configs: cluster.replicas.map(targetOf) };
-    const prometheus = await Prometheus.start([scraped], rulesFile(fasterTiming(20, 8)));
-    onTestFinished(() => prometheus.stop());
+    const prometheus = await prometheusForTest(cluster.replicas, fasterTiming(20, 8));
     const load = new Load(others.map(({ clientUrl }) => clientUrl));
     onTestFinished(() => load.stop());
     await eventually("writes", () => load.done > 10, patience);
@@ -54,7 +43,7 @@ describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_
       async () => (await prometheus.alerts("firing")).find(({ name }) => name === "RstoreDiskStalled"),
       patience,
     );
-    expect(alert.labels).toMatchObject({ namespace, store: "disk", replica: leader.name });
+    expect(alert.labels).toMatchObject({ ...storeLabels, replica: leader.name });
     await eventually("it ends", () => leader.log().includes('"msgId":"replica.fatal"'), patience);
     expect(leader.log()).toMatch(
       /"exitCode":75,"message":"a write to \w+\/ did not reach the disk within 30 s"/,

@@ -22,6 +22,7 @@ const onReplica = "on (namespace, store, replica)";
 export function replicaAlerts(timing: Timing): Alert[] {
   return [
     replicaDown(timing),
+    membersDisconnected(timing),
     replicaRestarts(timing),
     dataCorrupt(timing),
     storeFetchedAgain(timing),
@@ -53,6 +54,45 @@ function replicaDown(timing: Timing): Alert {
       { series: ofReplicas(ready, ["0x9 1x20", "1x5 0x20", "1x30"]), at: "14m" },
       // A new replica.
       { series: ofReplicas(ready, ["_x5 0x20", "1x30", "1x30"]), at: "14m" },
+    ],
+  };
+}
+
+/** A replica can't tell a peer that is down from one that it can't reach, so the series of both are needed. */
+function membersDisconnected(timing: Timing): Alert {
+  const andHasLeader = `and ${onReplica} rstore_raft_has_leader == 1`;
+  const servingPeers = `label_replace(rstore_replica_info ${andHasLeader}, "peer", "$1", "member", "(.+)")`;
+  const link = (connected: string, hasLeader: readonly string[], memberAtPeer = "b1") => ({
+    ...ofReplicas("rstore_peer_connected", [connected], ',peer="b1",peer_name="carts-1"'),
+    ...ofReplicas("rstore_replica_info", ["_x30", "1x30"], `,member="${memberAtPeer}"`),
+    ...ofReplicas("rstore_raft_has_leader", hasLeader),
+  });
+  return {
+    name: "RstoreMembersDisconnected",
+    severity: "warning",
+    expr:
+      "max by (namespace, store, replica, peer_name) " +
+      `(rstore_peer_connected == 0 ${andHasLeader} and on (namespace, store, peer) ${servingPeers})`,
+    for: timing.duration("10m"),
+    summary: `${aReplica} has no connection to {{ $labels.peer_name }}`,
+    description:
+      `${aReplica} can't connect to {{ $labels.peer_name }}, although both have a leader. ` +
+      "If that leader stops, the next election may fail.",
+    fires: [
+      {
+        series: link("0x30", ["1x30", "1x30"]),
+        at: "15m",
+        labels: { ...replicaLabels(0), peer_name: "carts-1" },
+      },
+    ],
+    quiet: [
+      { series: link("0x8 1x20", ["1x30", "1x30"]), at: "12m" },
+      // One of the two is down or cut off, which other alerts report.
+      { series: link("0x30", ["1x30", "_x30"]), at: "15m" },
+      { series: link("0x30", ["1x30", "0x30"]), at: "15m" },
+      { series: link("0x30", ["0x30", "1x30"]), at: "15m" },
+      // The pod of the peer has the disk of a new member.
+      { series: link("0x30", ["1x30", "1x30"], "c2"), at: "15m" },
     ],
   };
 }

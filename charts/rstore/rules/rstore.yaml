@@ -154,6 +154,15 @@ groups:
           summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} is down"
           description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} could not be scraped for five minutes, or was not ready to serve for ten."
           runbook: docs/runbooks/replicas.md#rstorereplicadown
+      - alert: RstoreMembersDisconnected
+        expr: max by (namespace, store, replica, peer_name) (rstore_peer_connected == 0 and on (namespace, store, replica) rstore_raft_has_leader == 1 and on (namespace, store, peer) label_replace(rstore_replica_info and on (namespace, store, replica) rstore_raft_has_leader == 1, "peer", "$1", "member", "(.+)"))
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has no connection to {{ $labels.peer_name }}"
+          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} can't connect to {{ $labels.peer_name }}, although both have a leader. If that leader stops, the next election may fail."
+          runbook: docs/runbooks/replicas.md#rstoremembersdisconnected
       - alert: RstoreReplicaRestarts
         expr: sum by (namespace, store, replica) (changes(process_start_time_seconds{job="rstore"}[15m])) + count by (namespace, store, replica) (last_over_time(process_start_time_seconds{job="rstore"}[15m])) - 1 >= 3
         labels:
