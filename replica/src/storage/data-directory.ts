@@ -232,7 +232,8 @@ export class LocalDirectory implements DataDirectory {
       await durableRename(files, received.path, layout.storeFile);
     } catch (error) {
       await environment.close();
-      throw context.gate.raise("diskFailed", "the received snapshot could not be moved into place", error);
+      const message = `the received snapshot could not be moved into place: ${(error as Error).message}`;
+      throw context.gate.raise("diskFailed", message, error);
     }
     step("install: renamed");
     const old = store.swap(environment);

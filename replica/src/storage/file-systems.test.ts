@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { systemFiles } from "./system/system-files.ts";
+import { seed } from "./testing/fixtures.ts";
 import { useTestFolder } from "./testing/use-test-folder.ts";
 
 const { at, open } = useTestFolder();
@@ -29,6 +30,21 @@ it("every start refuses a file system that can't flush folders, and says why", a
   for (let start = 0; start < 3; start++) {
     await expect(open(at("data"))).rejects.toThrow(/can't flush folders.*use a local file system/);
   }
+});
+
+it("the error for a directory that is part of a container image advises a volume", async () => {
+  const directory = await open(at(), { onFatal: () => {} });
+  await seed(directory, 3, 3);
+  const { rename } = systemFiles;
+  const refusal = Object.assign(new Error("EXDEV: cross-device link not permitted"), { code: "EXDEV" });
+  const spy = vi
+    .spyOn(systemFiles, "rename")
+    .mockImplementation((from, to) => (from === at("raft") ? Promise.reject(refusal) : rename(from, to)));
+  onTestFinished(() => spy.mockRestore());
+  await expect(directory.moveLog()).rejects.toMatchObject({
+    reason: "directoryUnusable",
+    message: expect.stringMatching(/EXDEV.*copy the directory to a volume/),
+  });
 });
 
 it("the check of the file system leaves no files, also none of a start that was killed", async () => {

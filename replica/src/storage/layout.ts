@@ -100,6 +100,8 @@ export function unmappable(directory: string): FatalError {
 function adviceFor({ code, syscall }: NodeJS.ErrnoException): string {
   if (code === "EINVAL" && syscall === "fsync")
     return `its file system can't flush folders, so a power cut could lose acknowledged writes; ${OTHER_FILE_SYSTEM_ADVICE}`;
+  if (code === "EXDEV")
+    return "a replica renames the folders in it, which is impossible if they are part of a container image: copy the directory to a volume";
   if (code === "EBUSY")
     return "a replica renames and deletes the folders in it, so none of them may be a mount point";
   const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";

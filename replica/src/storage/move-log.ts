@@ -2,7 +2,7 @@ import { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
 import { diskReason, FULL_DISK_ADVICE } from "./io-error.ts";
-import { durableRename } from "./layout.ts";
+import { durableRename, unusable } from "./layout.ts";
 import { LogCopy } from "./log-copy.ts";
 import type { LogMedium } from "./log-medium.types.ts";
 import { type BaseConfiguration, encodeBounds, encodeIdentity } from "./log-state.ts";
@@ -105,7 +105,8 @@ async function switchOver(parts: MoveLogParts): Promise<LogMedium> {
   } catch (error) {
     // Ends the process before the log accepts appends again: a start would not read entries that are written to raft/
     // now.
-    throw context.gate.raise(diskReason(error) ?? "diskFailed", "raft/ could not be set aside", error);
+    const { reason, message } = unusable(context.layout.directory, error);
+    throw context.gate.raise(reason, message, error);
   }
   step("move: set aside");
   // The other slot still names raft/. If the first slot were damaged, a start would read the old log.
