@@ -128,6 +128,14 @@ describe("the rendered chart", () => {
     expect(await specWith([])).not.toHaveProperty("topologySpreadConstraints");
   });
 
+  it("makes the operator the default container of its pod, beside the annotations of the user", async () => {
+    const podAnnotations = { "example.com/note": "x" };
+    const { template } = named(await render("one", { podAnnotations }), "Deployment", "rstore").spec!;
+    expect(template!.metadata).toMatchObject({
+      annotations: { "kubectl.kubernetes.io/default-container": "operator", ...podAnnotations },
+    });
+  });
+
   it("has nothing of the copies that editors and merge tools leave", async () => {
     const folder = scratchDirectory("chart");
     cpSync(chartFolder, folder, { recursive: true });

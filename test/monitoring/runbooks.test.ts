@@ -68,6 +68,8 @@ describe("runbooks", () => {
       if (words !== undefined) expectAccepted(words, command);
       const verb = /^kubectl (\S+)/.exec(command)?.[1];
       if (verb !== undefined) expect(kubectlVerbs, command).toContain(verb);
+      // An injected sidecar can come first in these lists.
+      expect(command).not.toMatch(/container(?:s|Statuses)\[\d/);
     }
   });
 

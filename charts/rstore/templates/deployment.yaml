@@ -23,9 +23,8 @@ spec:
       labels:
         {{- include "rstore.labels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- $defaultContainer := dict "kubectl.kubernetes.io/default-container" "operator" }}
+      annotations: {{- toYaml (mergeOverwrite $defaultContainer (.Values.podAnnotations | default dict)) | nindent 8 }}
     spec:
       serviceAccountName: {{ include "rstore.serviceAccountName" . }}
       automountServiceAccountToken: true

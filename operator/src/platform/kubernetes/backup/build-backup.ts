@@ -91,6 +91,7 @@ export function buildBackupDeployment(
         metadata: {
           labels: { ...store.spec.pod?.labels, ...backupLabels(store) },
           annotations: {
+            "kubectl.kubernetes.io/default-container": "backup",
             ...store.spec.pod?.annotations,
             ...(authority !== undefined && { "rstore.dev/authority": hashOf(authority) }),
           },

@@ -103,6 +103,13 @@ it("the pod has the nodes and the priority of the replicas, but not their affini
   expect(spec!.priorityClassName).toBe("high");
 });
 
+it("kubectl enters the container for backups, also if a sidecar is injected before it", () => {
+  const store = storeFrom({ ...resource, spec: { backup } });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  const { metadata, spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
+  expect(metadata!.annotations!["kubectl.kubernetes.io/default-container"]).toBe(spec!.containers[0]!.name);
+});
+
 it("a changed pod does not wait for an old one, which never ends on a lost node", () => {
   const store = storeFrom({ ...resource, spec: { backup } });
   const { template } = buildPodTemplate(store, "rstore-replica:1");
