@@ -52,6 +52,7 @@ export interface SlotScenario {
   /** `none`, `deleting`, a waiting reason, or `deleting` and a waiting reason. */
   readonly replica?: string;
   readonly ready?: boolean;
+  readonly readinessObstacle?: string;
   /** The process restores a backup first. */
   readonly restores?: boolean;
   readonly hash?: string;
@@ -206,7 +207,7 @@ function claimFrom(
 }
 
 function replicaFrom(
-  { replica = "", ready, hash, restores }: SlotScenario,
+  { replica = "", ready, readinessObstacle, hash, restores }: SlotScenario,
   index: number,
   report: Report,
   current: string,
@@ -217,6 +218,7 @@ function replicaFrom(
   return {
     uid: `pod-${index}`,
     ready: ready ?? (report.kind === "member" && !report.leaderless && !isWaiting),
+    ...(readinessObstacle === undefined ? {} : { readinessObstacle }),
     deleting: replica.startsWith("deleting"),
     templateHash: hash ?? current,
     ...(restores === undefined ? {} : { restores }),

@@ -114,6 +114,8 @@ export interface Replica {
   readonly uid: string;
   /** From the readiness probe: the replica serves linearizable requests. */
   readonly ready: boolean;
+  /** The sidecar or readiness gate that keeps `ready` false, although the replica's own probe succeeds. */
+  readonly readinessObstacle?: string;
   readonly deleting: boolean;
   /** Hash of the template that the process was made from. */
   readonly templateHash: string;

@@ -177,8 +177,7 @@ function degradation(view: View, findings: readonly Finding[], available: Verdic
   }
   const unready = view.voters.filter(({ id }) => !isReady(view, id));
   if (unready.length > 0) {
-    const message = `not ready: ${unready.map(({ name }) => name).join(", ")}`;
-    return { status: "True", reason: cause, message };
+    return { status: "True", reason: cause, message: describeUnready(view, unready) };
   }
   const message = "every member is alive and has caught up";
   const notices = findings.filter(({ level }) => level === "notice" || level === "hint");
@@ -188,6 +187,21 @@ function degradation(view: View, findings: readonly Finding[], available: Verdic
     reason,
     message: [message, ...notices.map((notice) => notice.message)].join("; "),
   };
+}
+
+/** Also names sidecars and readiness gates that are the cause, because the replica's log shows no problem then. */
+function describeUnready(view: View, unready: View["voters"]): string {
+  const namesOf = (voters: View["voters"]): string => voters.map(({ name }) => name).join(", ");
+  const byObstacle = Map.groupBy(
+    unready,
+    ({ id }) => view.slot(view.slotOf(id) ?? -1)?.replica?.readinessObstacle,
+  );
+  const causes = [...byObstacle].flatMap(([obstacle, voters]) =>
+    obstacle === undefined
+      ? []
+      : `${obstacle} is not ready in ${namesOf(voters)}, so the Service sends no clients there`,
+  );
+  return [`not ready: ${namesOf(unready)}`, ...causes].join("; ");
 }
 
 function isReady(view: View, id: string): boolean {

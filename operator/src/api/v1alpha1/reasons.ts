@@ -150,7 +150,8 @@ const degraded = {
   },
   MembersNotReady: {
     meaning: "Some voters are not alive, not ready or not caught up.",
-    action: "This usually passes, for example after a restart. Otherwise look at the named pods.",
+    action:
+      "This usually passes, for example after a restart. Otherwise look at the named pods. If the message names an injected container or a readiness gate, the replica itself is ready: repair that container, or the controller that sets the gate.",
   },
   MembersMissing: { meaning: "There are fewer voters than there were. New ones are being added." },
   MemberUnreachable: {

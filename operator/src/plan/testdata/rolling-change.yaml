@@ -260,6 +260,17 @@ conditions:
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
   Degraded: "True MembersNotReady: not ready: store-1"
 ---
+title: "a sidecar that keeps the pods of ready replicas out of the Service is named"
+given:
+  configuration: { voters: a b c, leader: a }
+  slots:
+    - { says: member a }
+    - { says: member b, ready: false, readinessObstacle: the injected container proxy }
+    - { says: member c, ready: false, readinessObstacle: the injected container proxy }
+steps: []
+conditions:
+  Degraded: "True MembersNotReady: not ready: store-1, store-2; the injected container proxy is not ready in store-1, store-2, so the Service sends no clients there"
+---
 title: "two are not ready, one of them with the wanted template: the rolling change stops (E8)"
 given:
   template: { wanted: h3, current: h3 }

@@ -32,6 +32,47 @@ function withoutSandbox({ status, ...rest }: V1Pod): V1Pod {
   return { ...rest, status: { ...status, conditions } };
 }
 
+describe("what keeps the pod of a ready replica unready", () => {
+  const container = (name: string, ready: boolean) =>
+    ({ name, ready, state: { running: {} } }) as V1ContainerStatus;
+  const replica = container("replica", true);
+  const gate = "example.com/target-health";
+  const gated = { containers: [], readinessGates: [{ conditionType: gate }] };
+
+  it.each<[what: string, pod: V1Pod, obstacle: string | undefined]>([
+    [
+      "a sidecar",
+      { status: { containerStatuses: [container("proxy", false), replica] } },
+      "the injected container proxy",
+    ],
+    [
+      "a sidecar among the init containers",
+      {
+        spec: { containers: [], initContainers: [{ name: "proxy", restartPolicy: "Always" }] },
+        status: { initContainerStatuses: [container("proxy", false)], containerStatuses: [replica] },
+      },
+      "the injected container proxy",
+    ],
+    [
+      "a readiness gate that nobody has set",
+      { spec: gated, status: { containerStatuses: [replica] } },
+      `the readiness gate ${gate}`,
+    ],
+    [
+      "not a readiness gate that is passed",
+      { spec: gated, status: { containerStatuses: [replica], conditions: [{ type: gate, status: "True" }] } },
+      undefined,
+    ],
+    [
+      "no sidecar while the replica is not ready either",
+      { status: { containerStatuses: [container("proxy", false), container("replica", false)] } },
+      undefined,
+    ],
+  ])("%s", (_, observed, obstacle) => {
+    expect(replicaFromPod(observed).readinessObstacle).toBe(obstacle);
+  });
+});
+
 describe("why a replica does not run", () => {
   it.each<[what: string, pod: V1Pod, waiting: string | undefined]>([
     ["it runs", pod({ running: {} }), undefined],

@@ -24,10 +24,12 @@ export function replicaFromPod(pod: V1Pod, claim?: V1PersistentVolumeClaim, want
   const detail =
     waiting === undefined ? lastRestoreFailure(pod) : waitingDetail(pod, waiting, claim, wantedClass);
   const madeAt = pod.metadata?.creationTimestamp;
+  const readinessObstacle = findReadinessObstacle(pod);
   return {
     uid: pod.metadata?.uid ?? "",
     ...(madeAt === undefined ? {} : { madeAt: new Date(madeAt).getTime() }),
     ready: isReady(pod),
+    ...(readinessObstacle === undefined ? {} : { readinessObstacle }),
     deleting: pod.metadata?.deletionTimestamp !== undefined,
     templateHash: pod.metadata?.labels?.[templateHashLabel] ?? "",
     ...(waiting === undefined ? {} : { waiting }),
@@ -45,6 +47,21 @@ export function unreadySince(pod: V1Pod): number | undefined {
   if (condition?.status === "True") return undefined;
   const time = condition?.lastTransitionTime ?? pod.metadata?.creationTimestamp;
   return time === undefined ? 0 : new Date(time).getTime();
+}
+
+/** A pod is ready only when all of its containers and readiness gates are, including those that a webhook has added. */
+function findReadinessObstacle(pod: V1Pod): string | undefined {
+  if (isReady(pod) || replicaStatus(pod)?.ready !== true) return undefined;
+  const { containerStatuses = [], initContainerStatuses = [], conditions = [] } = pod.status ?? {};
+  const initSidecars = initContainerStatuses.filter(({ name }) =>
+    pod.spec?.initContainers?.some((init) => init.name === name && init.restartPolicy === "Always"),
+  );
+  const sidecar = [...initSidecars, ...containerStatuses].find(({ ready }) => !ready);
+  if (sidecar !== undefined) return `the injected container ${sidecar.name}`;
+  const gate = pod.spec?.readinessGates?.find(
+    ({ conditionType }) => conditions.find(({ type }) => type === conditionType)?.status !== "True",
+  );
+  return gate && `the readiness gate ${gate.conditionType}`;
 }
 
 function waitingReason(pod: V1Pod): WaitingReason | undefined {
