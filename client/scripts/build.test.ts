@@ -143,6 +143,17 @@ describe("the built package", { timeout: 120_000 }, () => {
     expect(outputFiles[0]!.text).not.toMatch(/node:|\bBuffer\./);
   });
 
+  // Cloudflare Workers refuse these functions outside of a request.
+  it("has a browser bundle that loads without random values, timers and requests", async () => {
+    const text = `
+      const refuse = () => { throw new Error("called while the module loads"); };
+      Object.assign(crypto, { getRandomValues: refuse, randomUUID: refuse });
+      Object.assign(globalThis, { setTimeout: refuse, setInterval: refuse, fetch: refuse });
+      console.log(typeof (await import("@rstore/client/browser")).Client);`;
+    writeFileSync(join(project, "edge.js"), text);
+    expect((await run(process.execPath, "edge.js")).stdout).toBe("function\n");
+  });
+
   it.each(["cjs", "esm"] as const)("works in a program that is bundled for Node.js as %s", async (format) => {
     const text = `
       import { Client, textFrom } from "@rstore/client";
