@@ -2,7 +2,7 @@ import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { invalidField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
-import { asyncDispose } from "./disposal.ts";
+import { asyncDispose, dispose } from "./disposal.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
 import { revokeAdvice } from "./retry.ts";
@@ -63,6 +63,14 @@ export class Lease {
    */
   async [asyncDispose](): Promise<void> {
     await this.revoke().catch(() => {});
+  }
+
+  /**
+   * @internal For `using` without `await` in JavaScript, which would otherwise throw and leave the lease renewed for ever.
+   * The types leave it out, because the block does not wait for the revocation.
+   */
+  [dispose](): void {
+    void this[asyncDispose]();
   }
 
   /** @internal Extends the lease until `endsMs` on the clock of performance.now(). */

@@ -34,6 +34,19 @@ describe("the end of a block with `using`", () => {
     await expect(block(ownClient())).rejects.toThrow("of the block");
   });
 
+  // TypeScript refuses such a declaration. JavaScript would throw a TypeError, and renew the lease for ever.
+  it.each([
+    ["lease", (client: Client) => client.lease({ ttlMs })],
+    ["lock", (client: Client) => acquireLock(client, "unawaited", { ttlMs })],
+  ])("gives up a %s whose declaration lacks `await`", async (_kind, take) => {
+    const held = await take(cluster().client());
+    {
+      using _held = held as unknown as Disposable;
+    }
+    await expect.poll(() => held.signal.aborted).toBe(true);
+    await expect.poll(() => count("unawaited/")).toBe(0n);
+  });
+
   it("ends a watch whose loop waits for a change", async () => {
     let next: Promise<IteratorResult<unknown>>;
     {

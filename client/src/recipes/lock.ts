@@ -1,4 +1,4 @@
-import { asyncDispose } from "../disposal.ts";
+import { asyncDispose, dispose } from "../disposal.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { type LockOptions, type Turn, takeTurn } from "./line.ts";
@@ -55,5 +55,6 @@ export async function acquireLock(
     released.resolve();
     return ended;
   };
-  return Object.assign(await acquired.promise, { release, [asyncDispose]: release });
+  // Without `dispose`, a `using` that lacks `await` would throw in JavaScript, and the lock would be held for ever.
+  return Object.assign(await acquired.promise, { release, [asyncDispose]: release, [dispose]: release });
 }
