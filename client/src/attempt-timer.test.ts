@@ -2,7 +2,8 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { BatchResponseSchema } from "@rstore/proto/rstore/v1/kv";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Client as FetchClient } from "./browser.ts";
 import { clientOf, ends, failure } from "./testing/client-harness.ts";
 
 /** Answers each get with one byte every 10 ms. After `stallsAt` bytes, the first response stalls. */
@@ -43,4 +44,23 @@ test("a get is sent again if its response stalls", async () => {
 test("a response that is still arriving does not extend the timeout of the call", async () => {
   const client = clientOf([await slowReplica(100_000)], { readAttemptTimeoutMs: 200, timeoutMs: 1_000 });
   expect(await failure(client.get("a"))).toMatchObject({ reason: "deadline-exceeded" });
+});
+
+test("a timeout says that a part of the response has arrived", async () => {
+  const client = clientOf([await slowReplica(100_000)], { readAttemptTimeoutMs: 60_000, timeoutMs: 5_000 });
+  const { message } = await failure(client.get("a"));
+  expect(message).toMatch(/^no complete answer from \S+ before the timeout of 5000 ms ended/);
+});
+
+test("a timeout of `fetch` says that a part of the response has arrived", async () => {
+  onTestFinished(() => void vi.unstubAllGlobals());
+  vi.stubGlobal("fetch", async (_: string, { signal }: { signal: AbortSignal }) => {
+    const start = (body: ReadableStreamDefaultController): void => {
+      body.enqueue(new Uint8Array(1));
+      signal.addEventListener("abort", () => body.error(signal.reason));
+    };
+    return new Response(new ReadableStream({ start }));
+  });
+  using client = new FetchClient({ endpoints: ["http://a:4001"], discover: false, timeoutMs: 1_000 });
+  expect((await failure(client.get("a"))).message).toMatch(/^no complete answer from /);
 });

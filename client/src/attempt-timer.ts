@@ -2,6 +2,8 @@ import type { RequestOptions } from "./transport.ts";
 
 /** Times out one attempt of a call. While the response keeps arriving, the attempt may go on until the call's deadline. */
 export class AttemptTimer {
+  /** Whether a part of the response has arrived. */
+  hasPart = false;
   #timer: ReturnType<typeof setTimeout>;
   #isArriving = false;
 
@@ -16,6 +18,7 @@ export class AttemptTimer {
   }
 
   chunkArrived(): void {
+    this.hasPart = true;
     this.#isArriving = true;
   }
 

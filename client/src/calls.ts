@@ -131,9 +131,10 @@ export class Calls {
     if (this.limits.discover && !this.endpoints.areSeveral) await this.#discover({ signal }).catch(() => {});
   }
 
-  close(): void {
+  /** Closes the client at once. The promise resolves when the requests that close its sessions have ended. */
+  close(): Promise<void> {
     this.#closing.abort(new RstoreError("closed", "the client is closed"));
-    this.endpoints.close(this.#sessions?.closing());
+    return this.endpoints.close(this.#sessions?.closing());
   }
 
   #tracingOf({ isBackground }: BackgroundOptions): ClientTracing | undefined {

@@ -92,8 +92,8 @@ class CheckedConnection implements ReplicaConnection {
     this.#connection.endSilence(failure);
   }
 
-  close(last: readonly LastRequest[] = []): void {
-    this.#connection.close(this.ready === undefined ? [] : last);
+  close(last: readonly LastRequest[] = []): Promise<void> {
+    return this.#connection.close(this.ready === undefined ? [] : last);
   }
 }
 

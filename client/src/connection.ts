@@ -85,14 +85,15 @@ export class Connection implements ReplicaConnection {
     return session.stream(path, body, options);
   }
 
-  close(last: readonly LastRequest[] = []): void {
+  async close(last: readonly LastRequest[] = []): Promise<void> {
     this.#closed = true;
     const taker = last.length === 0 ? undefined : this.ready;
+    let farewell: Promise<void> | undefined;
     for (const session of this.#sessions) {
-      if (session === taker) session.farewell(last);
+      if (session === taker) farewell = session.farewell(last);
       else session.destroy("the client was closed");
     }
-    this.#streams?.close();
+    await Promise.all([farewell, this.#streams?.close()]);
   }
 
   #connect(): Session {

@@ -30,6 +30,6 @@ export async function diagnose(
   } catch (error) {
     throw peerPortError(error);
   } finally {
-    endpoints.close();
+    void endpoints.close();
   }
 }

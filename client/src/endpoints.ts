@@ -219,11 +219,11 @@ export class Endpoints {
   }
 
   /** Sends the last requests to the leader, or to another connected replica, and closes all connections. */
-  close(last: readonly LastRequest[] = []): void {
+  async close(last: readonly LastRequest[] = []): Promise<void> {
     const all = [...this.#known.values()];
     const ready = all.filter(({ connection }) => connection.ready !== undefined);
     const taker = ready.find(({ url }) => url === this.leaderUrl) ?? ready[0];
-    for (const endpoint of all) endpoint.connection.close(endpoint === taker ? last : []);
+    await Promise.all(all.map((endpoint) => endpoint.connection.close(endpoint === taker ? last : [])));
   }
 
   #lead(leaderUrl: string, at: Pick<KnownLeader, "clusterId" | "term">): void {
@@ -263,7 +263,7 @@ export class Endpoints {
 
   #forget(endpoint: Endpoint): void {
     if (endpoint.connection.inflight > 0) return;
-    endpoint.connection.close();
+    void endpoint.connection.close();
     this.#known.delete(endpoint.url);
   }
 }

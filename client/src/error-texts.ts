@@ -14,8 +14,8 @@ export function withoutOutcome(message: string): string {
 }
 
 /** The time of an attempt is a remainder that the user has not chosen, so its message names no time. */
-export function noAnswerText(url: string): string {
-  return `no answer from ${url} in time`;
+export function noAnswerText(url: string, hasPart: boolean): string {
+  return `no ${hasPart ? "complete answer" : "answer"} from ${url} in time`;
 }
 
 export function timeoutText(timeoutMs: number): string {
@@ -24,7 +24,10 @@ export function timeoutText(timeoutMs: number): string {
 
 /** Names the timeout of the call in the message of an attempt that timed out. */
 export function withTimeoutText(message: string, timeoutMs: number): string {
-  return message.replace(/(?<=^no (answer from|connection to) .*) in time$/, ` ${timeoutText(timeoutMs)}`);
+  return message.replace(
+    /(?<=^no ((complete )?answer from|connection to) .*) in time$/,
+    ` ${timeoutText(timeoutMs)}`,
+  );
 }
 
 /** For a call that got only a part of the user's time: `text` replaces the timeout that the error names. */

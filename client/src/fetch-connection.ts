@@ -3,6 +3,8 @@ import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { noAnswerText } from "./error-texts.ts";
+import { farewellMaxMs } from "./farewell-max.ts";
+import { pause } from "./pause.ts";
 import type {
   Channel,
   Connect,
@@ -63,7 +65,7 @@ class FetchConnection implements ReplicaConnection, Channel {
       }
       return await new Promise((resolve, reject) => settle(answer, this.#url, resolve, reject));
     } catch (cause) {
-      throw this.#errorFrom(cause, timeout.signal);
+      throw this.#errorFrom(cause, timeout.signal, timer.hasPart);
     } finally {
       timer.stop();
       this.inflight--;
@@ -98,13 +100,16 @@ class FetchConnection implements ReplicaConnection, Channel {
   /** The browser detects lost connections itself. There is no way to send a ping. */
   endSilence(): void {}
 
-  close(last: readonly LastRequest[] = []): void {
+  async close(last: readonly LastRequest[] = []): Promise<void> {
     this.#closing.abort();
-    for (const { path, body, authorization } of last) {
+    const calls = last.map(({ path, body, authorization }) => {
       const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
       // `keepalive` lets the request finish when the user leaves the page.
-      this.#fetch(path, { body, headers, type: unaryType, keepalive: true }).catch(() => {});
-    }
+      return this.#fetch(path, { body, headers, type: unaryType, keepalive: true });
+    });
+    const ended = new AbortController();
+    void Promise.allSettled(calls).then(() => ended.abort());
+    await pause(farewellMaxMs, ended.signal).catch(() => {});
   }
 
   #fetch(
@@ -129,10 +134,13 @@ class FetchConnection implements ReplicaConnection, Channel {
     });
   }
 
-  #errorFrom(cause: unknown, timeout?: AbortSignal): AttemptError {
+  #errorFrom(cause: unknown, timeout?: AbortSignal, hasPart = false): AttemptError {
     if (cause instanceof AttemptError) return cause;
     if (timeout?.aborted === true && !this.#closing.signal.aborted) {
-      return new AttemptError("deadline-exceeded", noAnswerText(this.#url), { applied: "maybe", cause });
+      return new AttemptError("deadline-exceeded", noAnswerText(this.#url, hasPart), {
+        applied: "maybe",
+        cause,
+      });
     }
     const why = this.#closing.signal.aborted
       ? "the client was closed"

@@ -224,9 +224,9 @@ class IdentifiedConnection implements ReplicaConnection {
     this.#connection.endSilence(failure);
   }
 
-  close(last: readonly LastRequest[] = []): void {
+  close(last: readonly LastRequest[] = []): Promise<void> {
     const authorization = this.#logins.current?.authorization;
-    this.#connection.close(
+    return this.#connection.close(
       authorization === undefined ? last : last.map((request) => ({ ...request, authorization })),
     );
   }

@@ -126,7 +126,7 @@ export class MembershipClient {
   }
 
   close(): void {
-    this.#endpoints.close();
+    void this.#endpoints.close();
   }
 
   #call<I extends DescMessage, O extends DescMessage>(

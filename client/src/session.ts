@@ -7,6 +7,7 @@ import { AttemptTimer } from "./attempt-timer.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { connectionFailure } from "./connection-failure.ts";
 import { noAnswerText } from "./error-texts.ts";
+import { farewellMaxMs } from "./farewell-max.ts";
 import { PacedChunks } from "./paced-chunks.ts";
 import { nextRequestId } from "./request-id.ts";
 import type { Channel, LastRequest, RequestOptions, StreamedAnswer, StreamOptions } from "./transport.ts";
@@ -46,8 +47,6 @@ const pongUsualMs = 100;
 const streamWindowBytes = 4 * 1024 * 1024;
 const connectionWindowBytes = 16 * 1024 * 1024;
 const headersMaxBytes = 64 * 1024;
-/** The timeout of the last requests of a client that is being closed. */
-const farewellMaxMs = 1_000;
 
 /** An HTTP/2 connection for calls in the Connect protocol. */
 export class Session implements Channel {
@@ -172,7 +171,7 @@ export class Session implements Channel {
             this.#end();
             if (answer.tooLarge) reject(responseTooLarge(this.#url, this.#options.responseMaxBytes));
             else if (isWhole) settle(answer, this.#url, resolve, reject);
-            else if (timedOut) reject(timeout(this.#url));
+            else if (timedOut) reject(timeout(this.#url, timer.hasPart));
             else reject(this.#failed(mayBeSeen ? "maybe" : "no"));
           },
         },
@@ -217,7 +216,7 @@ export class Session implements Channel {
   }
 
   /** Fails the calls in progress, sends the last requests, and closes the connection when they are answered. */
-  farewell(last: readonly LastRequest[]): void {
+  async farewell(last: readonly LastRequest[]): Promise<void> {
     this.#failure = "the client was closed";
     this.#connection.giveUpAll();
     this.#isRetired = true;
@@ -232,7 +231,8 @@ export class Session implements Channel {
         ...(authorization !== undefined && { authorization }),
       });
     });
-    void Promise.allSettled(calls).then(() => this.destroy(this.#failure));
+    await Promise.allSettled(calls);
+    this.destroy(this.#failure);
   }
 
   /**
@@ -341,8 +341,8 @@ export class Session implements Channel {
   }
 }
 
-function timeout(url: string): AttemptError {
-  return new AttemptError("deadline-exceeded", noAnswerText(url), { applied: "maybe" });
+function timeout(url: string, hasPart: boolean): AttemptError {
+  return new AttemptError("deadline-exceeded", noAnswerText(url, hasPart), { applied: "maybe" });
 }
 
 function responseTooLarge(url: string, maxBytes: number): AttemptError {

@@ -130,7 +130,7 @@ export class StoreClient extends Keyspace {
 
   /** Closes all connections. Calls in progress fail. Leases that are not revoked end after their TTL. */
   close(): void {
-    this.#calls.close();
+    void this.#calls.close();
   }
 
   /** For `using`: the same as `close()`. */
@@ -138,9 +138,12 @@ export class StoreClient extends Keyspace {
     this.close();
   }
 
-  /** For `await using`: the same as `close()`. It does not wait for calls in progress. */
+  /**
+   * For `await using`: like `close()`, and waits up to a second until the store has closed the client's session. It does
+   * not wait for calls in progress.
+   */
   async [asyncDispose](): Promise<void> {
-    this.close();
+    await this.#calls.close();
   }
 
   #at(endpoint: string | undefined): Pick<UnaryOptions<DescMessage>, "pick" | "only"> {

@@ -66,8 +66,11 @@ export interface ReplicaConnection {
   streamRefused?(): boolean;
   /** Fails the calls in progress if the replica does not answer. */
   endSilence(failure: string): void;
-  /** Closes the connection. Calls in progress fail. The `last` requests are sent if that is possible immediately. */
-  close(last?: readonly LastRequest[]): void;
+  /**
+   * Closes the connection. Calls in progress fail. The `last` requests are sent if that is possible immediately.
+   * The promise resolves when they have ended, and never rejects.
+   */
+  close(last?: readonly LastRequest[]): Promise<void>;
 }
 
 /**

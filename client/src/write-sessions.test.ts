@@ -1,5 +1,7 @@
-import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
-import { describe, expect, test } from "vitest";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { OpenSessionResponseSchema, Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { Client as FetchClient } from "./browser.ts";
 import { textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
@@ -163,5 +165,35 @@ describe("sessions", () => {
     await client.get("a");
     loseNextAnswer(fake);
     expect(await failure(client.put("a", "2"))).toMatchObject({ outcome: "unknown" });
+  });
+});
+
+// A serverless platform stops the function when it has returned, so a later request is never sent.
+describe("the end of a block with `await using`", () => {
+  test("waits until the client's session is closed", async () => {
+    const fake = await replicaWithSessions();
+    {
+      await using client = clientOf([fake]);
+      await client.put("a", "1");
+      expect(fake.store.sessions.size).toBe(1);
+    }
+    expect(fake.store.sessions.size).toBe(0);
+  });
+
+  test("waits for a limited time if `fetch` gets no answer", async () => {
+    onTestFinished(() => void vi.unstubAllGlobals());
+    let closings = 0;
+    vi.stubGlobal("fetch", async (url: string) => {
+      if (url.endsWith("/CloseSession")) return new Promise(() => closings++);
+      const session = create(OpenSessionResponseSchema, { session: 1n, ttlMs: 60_000n, answersMax: 10 });
+      if (!url.endsWith("/OpenSession")) return Response.json({ code: "invalid_argument" }, { status: 400 });
+      const headers = { "content-type": "application/proto" };
+      return new Response(toBinary(OpenSessionResponseSchema, session), { headers });
+    });
+    {
+      await using client = new FetchClient({ endpoints: ["http://a:4001"], discover: false });
+      await failure(client.put("a", "1"));
+    }
+    expect(closings).toBe(1);
   });
 });

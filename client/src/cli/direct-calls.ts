@@ -38,7 +38,7 @@ export class DirectCalls {
     try {
       return await run(new DirectCalls(endpoints, timeoutMs, only));
     } finally {
-      endpoints.close();
+      void endpoints.close();
     }
   }
 
