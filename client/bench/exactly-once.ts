@@ -1,13 +1,16 @@
 /**
  * Measures the cost of sessions, which make it safe to send a write again. It puts values of 256 bytes into a running
- * cluster, alternately with a session and without.
+ * cluster, alternately with a session and without. It deletes its keys at the end.
  *
  *   node client/bench/exactly-once.ts URL[,URL...] [rounds] [seconds]
  */
+import { randomUUID } from "node:crypto";
 import { Client } from "../src/index.ts";
 
 const [urls = "http://127.0.0.1:4001", rounds = "5", seconds = "2"] = process.argv.slice(2);
 const endpoints = urls.split(",");
+/** The cluster may have keys of others. */
+const prefix = `bench-${randomUUID().slice(0, 8)}/`;
 const value = new Uint8Array(256).fill(120);
 
 interface Result {
@@ -24,7 +27,7 @@ async function measure(client: Client, callers: number): Promise<Result> {
   const call = async (caller: number): Promise<void> => {
     while (performance.now() < endMs) {
       const sentMs = performance.now();
-      await client.put(`bench/${caller}`, value);
+      await client.put(`${prefix}${caller}`, value);
       tookMs.push(performance.now() - sentMs);
     }
   };
@@ -56,4 +59,5 @@ for (const callers of [1, 1000]) {
     );
   }
 }
+await clients[0]!.delete(prefix, { prefix: true });
 for (const client of clients) client.close();
