@@ -10,6 +10,7 @@ const programs = {
   etcdctl: "`.ci/etcd-programs FOLDER` builds it",
   etcdutl: "`.ci/etcd-programs FOLDER` builds it",
   go: "install Go",
+  h2load: "apt-get install nghttp2-client",
   patroni: "apt-get install patroni",
   prometheus: "apt-get install prometheus",
   promtool: "apt-get install prometheus",

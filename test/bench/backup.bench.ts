@@ -16,6 +16,9 @@ import { program, rstoreJson } from "../backup/commands.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { startWriters } from "../process/writers.ts";
+import { warnOfMemoryFolder } from "./memory-folder.ts";
+
+warnOfMemoryFolder();
 
 const { values: flags } = parseArgs({
   options: { mib: { type: "string", default: "1024" }, "value-bytes": { type: "string", default: "1024" } },

@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { announced } from "@rstore/proto/testing/skips";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { typedPath, typedProgram } from "../scripts/typed-path.ts";
 import { count, listOf, seconds } from "./options.ts";
@@ -29,4 +30,15 @@ it("a relative path begins in the folder of the user, and not in that of the pac
   onTestFinished(() => void vi.unstubAllEnvs());
   vi.stubEnv("INIT_CWD", "/typed/here");
   expect([typedPath("profiles"), typedProgram("etcd")]).toEqual(["/typed/here/profiles", "etcd"]);
+});
+
+const memory = "/dev/shm";
+const isInMemory = spawnSync("stat", ["-f", "-c", "%T", memory], { encoding: "utf8" }).stdout === "tmpfs\n";
+
+it.skipIf(announced(!isInMemory && `${memory} is no tmpfs`))("the benchmark warns of data in memory", () => {
+  // The missing program ends the run before it measures.
+  const args = [join(import.meta.dirname, "run.bench.ts"), "--compare", "etcd", "--etcd", "./no-etcd"];
+  const env = { ...process.env, TMPDIR: memory };
+  const { stderr } = spawnSync(process.execPath, args, { env, encoding: "utf8", timeout: 120_000 });
+  expect(stderr).toContain("/dev/shm is in memory (tmpfs)");
 });

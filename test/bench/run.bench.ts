@@ -2,11 +2,13 @@ import "../scripts/require-own-packages.ts";
 import { spawnSync } from "node:child_process";
 import { Command, Option } from "commander";
 import { typedPath, typedProgram } from "../scripts/typed-path.ts";
+import { check } from "./check.ts";
 import { measureCommandLine } from "./command-line.ts";
 import { type CompareOptions, compareWithEtcd } from "./compare/compare.ts";
 import { measureFailover } from "./failover.ts";
 import { measureFleet } from "./fleet/measure-fleet.ts";
 import { measureLeased } from "./leased.ts";
+import { warnOfMemoryFolder } from "./memory-folder.ts";
 import { measureObserved } from "./observed.ts";
 import {
   count,
@@ -19,7 +21,7 @@ import {
 } from "./options.ts";
 import { measurePauses, type PauseFault, pauseFaults } from "./pauses/measure-pauses.ts";
 import { median } from "./percentiles.ts";
-import { type OutputFormat, print, type Report, type Row } from "./report.ts";
+import { type OutputFormat, print, type Row } from "./report.ts";
 import { measureScanned } from "./scanned.ts";
 import { measureScrapes } from "./scrape-cost.ts";
 import { measureSecured } from "./secured.ts";
@@ -93,6 +95,7 @@ const program = new Command("bench")
     count,
   )
   .hook("preAction", refuseUnusedOptions)
+  .hook("preAction", () => warnOfMemoryFolder())
   .action(async (flags: Flags) => {
     if (flags.smoke === true) await smoke(flags.output);
     else if (flags.compare !== undefined) await compare(flags);
@@ -137,7 +140,7 @@ program
   .option("--members <n>", "of the cluster", count, 7)
   .action(async ({ scrapes, members }: { scrapes: number; members: number }) => {
     const rows = await measureScrapes({ replicas: members, scrapes, onRow });
-    printed({ title: `${members} replicas: a scrape`, rows }, outputFormat());
+    print({ title: `${members} replicas: a scrape`, rows }, outputFormat());
     for (const row of rows) {
       const cpuMs = row["cpu ms"] as number;
       check(cpuMs < scrapeLimitMs, `${row.page} took ${cpuMs} ms, the limit is ${scrapeLimitMs}`);
@@ -159,7 +162,7 @@ program
       idleSeconds: 10,
       onRow,
     });
-    printed({ title: `${options.replicas} replicas, observed`, rows }, outputFormat());
+    print({ title: `${options.replicas} replicas, observed`, rows }, outputFormat());
     const { ratio } = rows[0]!;
     check(
       Number(ratio) >= observedLeast,
@@ -173,7 +176,7 @@ program
   .action(async () => {
     const options = throughputOptions(program.opts<Flags>());
     const rows = await measureSecured({ ...options, rounds: program.opts<Flags>().rounds ?? 3, onRow });
-    printed({ title: `${options.replicas} replicas, TLS for clients`, rows }, outputFormat());
+    print({ title: `${options.replicas} replicas, TLS for clients`, rows }, outputFormat());
   });
 
 program
@@ -186,7 +189,7 @@ program
     const options = throughputOptions(program.opts<Flags>());
     const rounds = program.opts<Flags>().rounds ?? 6;
     const rows = await measureWatched({ ...options, callers: calls, watches, streams, rounds, onRow });
-    printed({ title: `${options.replicas} replicas, watched`, rows }, outputFormat());
+    print({ title: `${options.replicas} replicas, watched`, rows }, outputFormat());
     const { ratio } = rows[0]!;
     check(
       Number(ratio) >= watchedLeast,
@@ -206,11 +209,11 @@ program
     const options = throughputOptions(program.opts<Flags>());
     const standing = { leases, watches, streams: 10, ttlMs: 1000 * flags.ttl };
     const { reads, start } = await measureLeased({ ...options, ...standing, callers, onRow });
-    printed(
+    print(
       { title: `${options.replicas} replicas: reads beside leases and watches`, rows: reads },
       outputFormat(),
     );
-    printed({ title: `a follower starts with ${leases} leases`, rows: [start] }, outputFormat());
+    print({ title: `a follower starts with ${leases} leases`, rows: [start] }, outputFormat());
   });
 
 program
@@ -222,10 +225,7 @@ program
     const options = throughputOptions(program.opts<Flags>());
     const rounds = program.opts<Flags>().rounds ?? 3;
     const rows = await measureScanned({ ...options, keys, callers: calls, rounds, onRow });
-    printed(
-      { title: `${options.replicas} replicas, ${keys} keys: reads beside scans`, rows },
-      outputFormat(),
-    );
+    print({ title: `${options.replicas} replicas, ${keys} keys: reads beside scans`, rows }, outputFormat());
   });
 
 program
@@ -239,7 +239,7 @@ program
   .addHelpText("after", "\nNeeds KUBEBUILDER_ASSETS, a folder with kube-apiserver, etcd and kubectl.")
   .action(async (options: { stores: number; atRest: number; edits: number }) => {
     const rows = await measureFleet({ ...options, onProgress: progress });
-    printed({ title: `${options.stores} stores at rest`, rows }, outputFormat());
+    print({ title: `${options.stores} stores at rest`, rows }, outputFormat());
     check(rows[0]!["get/s"] === 0, "an operator reads while nothing happens");
   });
 
@@ -271,10 +271,10 @@ const onRow = (row: Row): void =>
       .join(", "),
   );
 
-async function throughput(options: ThroughputOptions, format: OutputFormat): Promise<Report> {
+async function throughput(options: ThroughputOptions, format: OutputFormat): Promise<void> {
   const rows = await measureThroughput({ ...options, onRow });
   const title = `${options.replicas} replicas, values of ${options.valueBytes} bytes`;
-  return printed({ title, rows }, format);
+  print({ title, rows }, format);
 }
 
 async function compare(flags: Flags): Promise<void> {
@@ -295,13 +295,13 @@ async function compare(flags: Flags): Promise<void> {
   };
   const { calls, steady, benchmark, processes } = await compareWithEtcd(options);
   const title = `${options.replicas} members each, values of ${options.valueBytes} bytes, medians of ${rounds} rounds`;
-  printed({ title, rows: calls }, output);
-  printed(
+  print({ title, rows: calls }, output);
+  print(
     { title: "calls that begin evenly, at half of what etcd does with 50 callers", rows: steady },
     output,
   );
-  if (benchmark.length > 0) printed({ title: "etcd's own benchmark program", rows: benchmark }, output);
-  printed({ title: "processes", rows: processes }, output);
+  if (benchmark.length > 0) print({ title: "etcd's own benchmark program", rows: benchmark }, output);
+  print({ title: "processes", rows: processes }, output);
 }
 
 function requireProgram(path: string, advice: string): void {
@@ -312,7 +312,7 @@ function requireProgram(path: string, advice: string): void {
 async function failover(kills: number, format: OutputFormat): Promise<number> {
   const timesMs = await measureFailover({ kills, replicas: 3, onRow });
   const row = { kills, "median ms": median(timesMs), "worst ms": Math.max(...timesMs) };
-  printed({ title: "leader killed: first write again", rows: [row] }, format);
+  print({ title: "leader killed: first write again", rows: [row] }, format);
   return row["median ms"];
 }
 
@@ -331,12 +331,12 @@ async function pauses(flags: PausesFlags, format: OutputFormat): Promise<void> {
     onRow,
     ...(events === true && { onEvent: progress }),
   });
-  printed({ title: `${replicas} replicas, ${fault}: until writes are acknowledged again`, rows }, format);
+  print({ title: `${replicas} replicas, ${fault}: until writes are acknowledged again`, rows }, format);
 }
 
 async function startUp(keys: number, format: OutputFormat): Promise<void> {
   const rows = await measureStartUp({ keys, onRow, onProgress: progress });
-  printed({ title: "start-up", rows }, format);
+  print({ title: "start-up", rows }, format);
   // While loading, memory also contains the overlay, the log's cache and requests in progress. The limits apply only
   // afterwards.
   for (const row of rows.filter(({ phase }) => phase !== "load")) {
@@ -354,19 +354,7 @@ async function startUp(keys: number, format: OutputFormat): Promise<void> {
 }
 
 async function commandLine(rounds: number, format: OutputFormat): Promise<void> {
-  printed({ title: "the command line", rows: await measureCommandLine({ rounds, onRow }) }, format);
-}
-
-function printed(report: Report, format: OutputFormat): Report {
-  print(report, format);
-  return report;
-}
-
-/** A violated limit makes the command fail after all measurements. */
-function check(holds: boolean, message: string): void {
-  if (holds) return;
-  console.error(`bench: ${message}`);
-  process.exitCode = 1;
+  print({ title: "the command line", rows: await measureCommandLine({ rounds, onRow }) }, format);
 }
 
 async function smoke(format: OutputFormat): Promise<void> {
@@ -381,19 +369,15 @@ async function smoke(format: OutputFormat): Promise<void> {
     keys: 1_000,
     keyOrder: "random",
   };
-  const { rows } = await throughput(options, format);
-  for (const row of rows) {
-    check(row.errors === 0, `${row.operation} with ${row.callers} callers: ${row.errors} errors`);
-    check((row["ops/s"] as number) > 0, `${row.operation} with ${row.callers} callers did nothing`);
-  }
+  await throughput(options, format);
   const medianMs = await failover(3, format);
   check(medianMs <= failoverLimitMs, `first write after ${medianMs} ms, the limit is ${failoverLimitMs}`);
   await startUp(1_000_000, format);
   await commandLine(2, format);
   const scrapes = await measureScrapes({ replicas: 3, scrapes: 10, onRow });
-  printed({ title: "3 replicas: a scrape", rows: scrapes }, format);
+  print({ title: "3 replicas: a scrape", rows: scrapes }, format);
   const observed = { ...options, workload: "put", callers: 50, rounds: 2, idleSeconds: 2, onRow } as const;
-  printed({ title: "3 replicas, observed", rows: await measureObserved(observed) }, format);
+  print({ title: "3 replicas, observed", rows: await measureObserved(observed) }, format);
 }
 
 await program.parseAsync();

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Client } from "@rstore/client";
 import type { Cluster } from "../cluster/cluster.ts";
+import { check, checkAnswered } from "./check.ts";
 import { Latencies } from "./percentiles.ts";
 import { cpuSeconds } from "./process-usage.ts";
 import type { Row } from "./report.ts";
@@ -111,6 +112,7 @@ export async function measureCalls(
   ];
   const latencies = new Latencies();
   let errors = 0;
+  let firstError: unknown;
   const startMs = performance.now() + options.warmUpSeconds * 1000;
   const endMs = startMs + options.seconds * 1000;
   let cpuBefore: number[] | undefined;
@@ -121,8 +123,9 @@ export async function measureCalls(
       if (beganMs >= startMs) cpuBefore ??= cpu();
       try {
         await call(client);
-      } catch {
+      } catch (error) {
         errors++;
+        firstError ??= error;
         continue;
       }
       if (beganMs >= startMs) latencies.add(performance.now() - beganMs);
@@ -131,6 +134,9 @@ export async function measureCalls(
   await Promise.all(Array.from({ length: callers }, (_, at) => caller(clients[at % clients.length]!)));
   const seconds = (performance.now() - startMs) / 1000;
   const used = cpu().map((now, at) => Math.round((100 * (now - (cpuBefore?.[at] ?? now))) / seconds));
+  const what = `${workload} with ${callers} callers`;
+  check(errors === 0, `${what}: ${errors} of the calls failed, the first with ${firstError}`);
+  if (errors === 0) checkAnswered(latencies.count, what);
   const [p50, p99, p999] = latencies.percentiles([0.5, 0.99, 0.999]);
   return {
     operation: workload,

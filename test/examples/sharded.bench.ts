@@ -1,5 +1,6 @@
-import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { accessSync, constants, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
+import { warnOfMemoryFolder } from "../bench/memory-folder.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { ShardedGateway } from "./sharded-gateway.ts";
 
@@ -16,6 +17,10 @@ const writersCount = 256;
 const warmUpMs = 1_000;
 const measuredMs = 4_000;
 const value = "x".repeat(100);
+const cgroups = "/sys/fs/cgroup/cpu";
+
+if (corePercent !== undefined) requireCgroups();
+warnOfMemoryFolder();
 
 const ends: (() => unknown)[] = [];
 try {
@@ -76,8 +81,18 @@ async function measureWrites(url: string, durationMs: number): Promise<number> {
   return writes / seconds;
 }
 
+function requireCgroups(): void {
+  try {
+    accessSync(`${cgroups}/cpu.cfs_quota_us`, constants.W_OK);
+  } catch (error) {
+    const advice = "a limit of the processor needs root and cgroup v1; without the number there is no limit";
+    console.error(`error: ${advice} (${(error as Error).message})`);
+    process.exit(1);
+  }
+}
+
 function limitProcessor(pid: number, percent: number): void {
-  const folder = `/sys/fs/cgroup/cpu/sharded-${pid}`;
+  const folder = `${cgroups}/sharded-${pid}`;
   mkdirSync(folder);
   ends.unshift(() => rmdirSync(folder));
   writeFileSync(`${folder}/cpu.cfs_period_us`, "20000");

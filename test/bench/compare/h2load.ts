@@ -3,8 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { removeScratch, scratchDirectory } from "../../cluster/reaper.ts";
+import { checkAnswered } from "../check.ts";
 import { Latencies } from "../percentiles.ts";
-import { type GrpcCall, grpcBody, grpcHeaders } from "./grpc-call.ts";
+import { callOnce, type GrpcCall, grpcBody, grpcHeaders } from "./grpc-call.ts";
 
 export interface Load {
   /** Concurrent calls. */
@@ -26,6 +27,9 @@ export interface Measured {
 
 /** Streams per connection, if there are many callers. */
 const streamsPerConnection = 100;
+
+/** The call after a measurement waits behind those that were still in progress. */
+const lastCallMs = 30_000;
 
 /**
  * Runs nghttp2's `h2load` (Debian: nghttp2-client), a gRPC client without batches. It needs little CPU time and treats
@@ -49,7 +53,11 @@ export async function h2load(url: string, call: GrpcCall, load: Load): Promise<M
     const headers = Object.entries(grpcHeaders).map(([name, value]) => `--header=${name}: ${value}`);
     const options = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
     await promisify(execFile)("h2load", [...options, ...headers, `${url}${call.path}`]);
-    return measuredIn(readFileSync(log, "latin1"), load.seconds);
+    // gRPC refuses calls with HTTP status 200, too. One more call shows whether the store has begun to refuse them.
+    await callOnce(url, call, lastCallMs);
+    const measured = measuredIn(readFileSync(log, "latin1"), load.seconds);
+    checkAnswered(measured.perSecond, `${call.path} with ${load.callers} callers`);
+    return measured;
   } finally {
     removeScratch(folder);
   }
