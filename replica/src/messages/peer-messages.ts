@@ -73,14 +73,15 @@ export const peerMessages = defineMessages({
   },
   "peer.moved": {
     level: "info",
-    text: "member {peer} is now at {peerUrl}, for clients at {clientUrl}",
+    text: "member {peer} is now at {peerUrl}, for clients at {clientUrl}, with the name {peerName}",
     fields: {
       peer: "the member that moved",
+      peerName: "its name from now on",
       peerUrl: "its address for members",
       clientUrl: "its address for clients",
     },
     meaning:
-      "The member restarted with another address, and this leader has updated the address in the configuration.",
+      "The member restarted with another address, and this leader has updated its addresses and its name in the configuration.",
     action: NOTHING_TO_DO,
   },
   "peer.plain": {

@@ -6,6 +6,8 @@ import type { Whereabouts } from "./whereabouts.ts";
 
 vi.mock("./member-admin.ts");
 
+const log = { record: vi.fn() };
+
 /** Returns the changes of members that a leader proposes after `events`. Its peer is member 2. */
 function changesAfter(events: (moved: MovedPeers) => void): unknown[] {
   const configuration = { voters: [2n], learners: [], outgoing: [] };
@@ -16,7 +18,7 @@ function changesAfter(events: (moved: MovedPeers) => void): unknown[] {
   };
   const timers: (() => void)[] = [];
   const clock = { nowMs: () => 0, after: (_ms: number, task: () => void) => timers.push(task) };
-  const parts = { member: () => member, clock, limits: { rememberedPeersMax: 3 }, log: { record: () => {} } };
+  const parts = { member: () => member, clock, limits: { rememberedPeersMax: 3 }, log };
   const moved = new MovedPeers(parts as unknown as ConstructorParameters<typeof MovedPeers>[0]);
   vi.mocked(changeMembership).mockClear();
   events(moved);
@@ -57,4 +59,15 @@ it("a new peer URL is recorded if the member was reached there before its first 
 it("the addresses of peers without a hello are limited, and the oldest is forgotten", () => {
   expect(reachedThenHeard(elsewhere.peerUrl, [3n, 4n])).toMatchObject([elsewhere]);
   expect(reachedThenHeard(elsewhere.peerUrl, [3n, 4n, 5n])).toEqual([]);
+});
+
+it.each([
+  ["the new name of a member that has moved", "new", "new"],
+  ["the old name of a member of 0.1.0, which reports none", "", "b"],
+])("the log has %s", async (_what, name, peerName) => {
+  heardThenReached({ ...elsewhere, name }, elsewhere.peerUrl);
+  log.record.mockClear();
+  await vi.waitFor(() =>
+    expect(log.record).toHaveBeenCalledWith("peer.moved", expect.objectContaining({ peerName })),
+  );
 });

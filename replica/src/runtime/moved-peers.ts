@@ -101,8 +101,10 @@ export class MovedPeers {
     try {
       const deadlineMs = clock.nowMs() + limits.movedPeerMs;
       await changeMembership(member, { expectedIndex, target }, { deadlineMs });
-      for (const [id, { peerUrl, clientUrl }] of moved) {
-        log.record("peer.moved", { peer: formatId(id), peerUrl, clientUrl });
+      for (const [id, { name, peerUrl, clientUrl }] of moved) {
+        // A member of 0.1.0 reports no name, and keeps the recorded one.
+        const peerName = name || (member.record(id)?.name ?? "");
+        log.record("peer.moved", { peer: formatId(id), peerName, peerUrl, clientUrl });
       }
     } catch (error) {
       // Another change is in progress, or another member leads. Retried as long as the peer has the new address.
