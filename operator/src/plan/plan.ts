@@ -39,6 +39,7 @@ import {
 } from "./slots.ts";
 import { findSharedNode } from "./spread.ts";
 import type { Step } from "./step.ts";
+import { explainTwoClusters } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
 import { clusterIdsOf, type View, viewFromInput } from "./view.ts";
 
@@ -98,8 +99,7 @@ function planAll(view: View): Outcome {
   const { recovery } = input.status;
   const clusterIds = clusterIdsOf(input);
   if (clusterIds.length > 1 && recovery?.startedTime === undefined) {
-    const message = `the disks belong to different clusters: ${clusterIds.join(", ")}. Nothing is changed until the claims of all but one are removed`;
-    return { findings: [trouble("TwoClusters", message)] };
+    return { findings: [explainTwoClusters(view, clusterIds)] };
   }
   if (input.spec.paused) return planPaused(view);
   const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);

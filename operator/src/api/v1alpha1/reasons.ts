@@ -333,9 +333,9 @@ const degraded = {
   },
   TwoClusters: {
     meaning:
-      "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing.",
+      "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service.",
     action:
-      "`kubectl exec example-0 -- rstore status --only --output json` shows the `clusterId` of a pod. Delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster: to keep the keys, first run `rstore export --serializable` in its pod.",
+      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. Delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod.",
   },
 } satisfies Explanations;
 

@@ -8,8 +8,8 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False TwoClusters: the cluster on the disks is not adopted yet: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
-  Degraded: "True TwoClusters: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
+  Available: "False TwoClusters: the cluster on the disks is not adopted yet: the disks belong to different clusters: c1 (slot 0), c2 (slot 1). Clients can reach more than one of them, and may miss what they have written. Nothing is changed until the claims of all but one are removed"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (slot 0), c2 (slot 1). Clients can reach more than one of them, and may miss what they have written. Nothing is changed until the claims of all but one are removed"
 ---
 title: "a running store with a disk of another cluster: nothing is changed"
 given:
@@ -22,7 +22,19 @@ given:
     - { says: foreign x }
 steps: []
 conditions:
-  Degraded: "True TwoClusters: the disks belong to different clusters: c1, c2. Nothing is changed until the claims of all but one are removed"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, slots 0, 1, 2), c2 (slot 3). Clients can reach more than one of them, and may miss what they have written. Nothing is changed until the claims of all but one are removed"
+---
+title: "a replica of another cluster that is not ready gets no clients"
+given:
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: foreign x, ready: false }
+steps: []
+conditions:
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, slots 0, 1, 2), c2 (slot 3). Nothing is changed until the claims of all but one are removed"
 ---
 title: "a store at its quota refuses puts, and is degraded"
 given:
