@@ -85,6 +85,19 @@ test("of two simultaneous pre-candidates the one with the higher id wins; later 
   expect(answerTo(1n, 9)).toBe(true);
 });
 
+test("of two simultaneous pre-candidates in different terms, the one in the later term goes on", () => {
+  const solo = SoloMember.born([1n, 2n, 3n], [], { id: 2n });
+  solo.drain();
+  const request = { from: 3n, to: 2n, term: 2n, lastLogIndex: 1n, lastLogTerm: 1n, transfer: false };
+  // A refusal brings member 2 to term 2 without a vote. Member 3 is still in term 1, and asks for term 2.
+  solo.node.step({ type: "PreVoteResponse", from: 1n, to: 2n, term: 2n, granted: false });
+  solo.node.campaign();
+  solo.drain();
+  solo.node.step({ type: "PreVote", ...request });
+  expect(solo.drain()).toMatchObject([{ type: "PreVoteResponse", term: 2n, granted: false }]);
+  expect(solo.node.status().role).toBe("pre-candidate");
+});
+
 test("late responses to an earlier pre-vote are not counted", () => {
   const solo = SoloMember.born([1n, 2n, 3n]);
   solo.drain();

@@ -136,12 +136,16 @@ function takeKeptPreVote(raft: Raft): PreVote | undefined {
  * the other's pre-vote, they would split the votes of the term, and the cluster would have no leader for a whole
  * election timeout. After that moment the pre-vote is granted, because the member with the higher id may not reach a
  * majority.
+ *
+ * If their terms differ, the one in the later term wins. Otherwise each would give way to the other, and both would
+ * start again at the same moment, without end.
  */
 function isLesserRival(raft: Raft, { from, term, lastLogIndex, lastLogTerm }: PreVote): boolean {
   const { log, options } = raft;
   const hasJustAsked = raft.electionElapsedTicks < options.electionTimeoutTicks * RIVALRY_SPAN;
-  if (raft.role !== "pre-candidate" || !hasJustAsked || term !== raft.term + 1n) return false;
-  return from < raft.id && lastLogIndex === log.lastIndex && lastLogTerm === log.lastTerm;
+  if (raft.role !== "pre-candidate" || !hasJustAsked || term > raft.term + 1n) return false;
+  const ranksLower = term <= raft.term || from < raft.id;
+  return ranksLower && lastLogIndex === log.lastIndex && lastLogTerm === log.lastTerm;
 }
 
 export function handleRequestVote(raft: Raft, message: RequestVote): void {
