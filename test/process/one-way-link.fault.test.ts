@@ -7,6 +7,15 @@ import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const program = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
 
+function rstore(endpoints: string, ...command: string[]) {
+  return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
+    const argv = [program, "--endpoints", endpoints, ...command];
+    execFile(process.execPath, argv, { env: cleanEnvironment() }, (error, stdout, stderr) =>
+      resolve({ code: error?.code ?? 0, stdout, stderr }),
+    );
+  });
+}
+
 it("a member that hears its leader but can't connect to it is not ready, and its metrics say so (C1)", async () => {
   const cluster = await clusterForTest(3, { proxied: true });
   const links = cluster.links!;
@@ -31,13 +40,7 @@ it("health --members names a follower that can't connect to the other follower, 
   const cluster = await clusterForTest(3, { proxied: true });
   const links = cluster.links!;
   const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
-  const health = () =>
-    new Promise<{ code: unknown; stdout: string }>((resolve) => {
-      const argv = [program, "--endpoints", endpoints, "health", "--members"];
-      execFile(process.execPath, argv, { env: cleanEnvironment() }, (error, stdout) =>
-        resolve({ code: error?.code ?? 0, stdout }),
-      );
-    });
+  const health = () => rstore(endpoints, "health", "--members");
 
   // The followers are chosen again in each attempt, because a busy machine can cause an election.
   await eventually("the missing connection is reported", async () => {
@@ -52,4 +55,34 @@ it("health --members names a follower that can't connect to the other follower, 
 
   links.heal();
   await eventually("all members are healthy", async () => (await health()).code === 0);
+});
+
+it("the leader is not removed while the followers can't reach each other, and move-leader warns of that", async () => {
+  const cluster = await clusterForTest(3, { proxied: true });
+  const links = cluster.links!;
+  const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
+  const leader = await cluster.leader();
+  const [from, to] = cluster.replicas.filter((replica) => replica !== leader);
+  const missing = `${from!.name} has no connection to ${to!.name}`;
+  links.refuse(from!.name, to!.name);
+  links.reset();
+
+  // The reset of the connections can cause an election, so the leader is moved back.
+  await eventually("move-leader warns of the missing connection", async () => {
+    const { code, stderr } = await rstore(endpoints, "move-leader", leader.name);
+    return code === 0 && stderr.includes(missing);
+  });
+  for (const change of [
+    ["remove", leader.name],
+    ["set", from!.name, to!.name],
+  ]) {
+    const { code, stderr } = await rstore(endpoints, "member", ...change);
+    expect(stderr).toContain(`could elect no leader, because ${missing}`);
+    expect(code).toBe(4);
+  }
+
+  links.heal();
+  await eventually("the leader is removed", async () => {
+    return (await rstore(endpoints, "member", "remove", leader.name)).code === 0;
+  });
 });

@@ -380,7 +380,7 @@ async function withMissingLinks(context: CommandContext, asked: readonly Health[
       }
       const problems = missing.map(
         ({ name, header }) =>
-          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls and DNS for its peer port`,
+          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls, DNS and certificates for its peer port`,
       );
       return { ...one, status: { ...one.status, problems: [...one.status.problems, ...problems] } };
     }),

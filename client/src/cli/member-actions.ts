@@ -15,6 +15,7 @@ import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
+import { refuseWithoutSuccessor, warnOfMissingLinks } from "./missing-links.ts";
 import { table } from "./output.ts";
 
 function memberJson(member: Member, list: MemberList): unknown {
@@ -107,6 +108,7 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       context.progress(`adding ${newcomer.name} as learner`);
       await changeConfiguration(client, { learners: [newcomer] }, options);
     } else {
+      await refuseWithoutSuccessor(context, list, { remove, promote: [newcomer.id] });
       await replaceMembers(client, { add: [newcomer], remove }, options);
     }
     await printListAfterChange(context, client);
@@ -232,6 +234,7 @@ export async function changeMembers(
   await context.withClient(async (client) => {
     const present = await client.listMembers();
     const ids = texts.map((text) => memberFrom(present, text).id);
+    if (change === "remove") await refuseWithoutSuccessor(context, present, { remove: ids, promote: [] });
     await changeConfiguration(client, { [change]: ids }, changeOptions(context, timeoutMs));
     await printListAfterChange(context, client);
   });
@@ -254,24 +257,26 @@ export async function setMembers(
     }
     for (const { id } of add) keep.add(id);
     const remove = present.members.map(({ id }) => id).filter((id) => !keep.has(id));
+    await refuseWithoutSuccessor(context, present, { remove, promote: add.map(({ id }) => id) });
     await replaceMembers(client, { add, remove }, changeOptions(context, timeoutMs));
     await printListAfterChange(context, client);
   });
 }
 
 export async function moveLeader(context: CommandContext, text: string | undefined): Promise<void> {
-  const { leaderId, term, members } = await context.withClient(async (client) => {
+  const { leaderId, term, list } = await context.withClient(async (client) => {
     const list = await client.listMembers();
-    const { members, header } = list;
+    const { header } = list;
     const target = text === undefined ? 0n : memberFrom(list, text).id;
-    if (target === header.leaderId) return { leaderId: target, term: header.term, members };
+    if (target === header.leaderId) return { leaderId: target, term: header.term, list };
     const peerUrl = await leaderPeerUrl(client);
     const options = peerOptions(context);
     const moved = await withMembershipClient(peerUrl, (leader) => leader.transferLeadership(target), options);
-    return { ...moved, members };
+    return { ...moved, list };
   });
-  const name = members.find(({ id }) => id === leaderId)?.name || idText(leaderId);
+  const name = list.members.find(({ id }) => id === leaderId)?.name || idText(leaderId);
   await context.print({ leaderId: idText(leaderId), term }, () => `${name} leads in term ${term}`);
+  await warnOfMissingLinks(context, list);
 }
 
 /** A random id other than 0. */
