@@ -1,5 +1,5 @@
 import type { BigIntStats } from "node:fs";
-import { stat } from "node:fs/promises";
+import { access, constants, stat } from "node:fs/promises";
 import type { Layout } from "../layout.ts";
 
 const CHECK_EVERY_MS = 5000;
@@ -7,23 +7,28 @@ const CHECK_EVERY_MS = 5000;
 /**
  * Notices that a data directory was deleted, unmounted or replaced while it was in use. The open files still work, so
  * the replica serves on: if this happens to all members at once, their processes have the only copies of the data.
+ * Also notices a change of its owner or permissions, which the open files hide in the same way.
  */
 export class DirectoryWatch {
   readonly #layout: Layout;
   readonly #opened: BigIntStats;
   readonly #timer: NodeJS.Timeout;
+  /** `access` ignores capabilities, so a path that it denies at the start is no problem. */
+  readonly #deniedAtStart: readonly string[];
+  #denied: string | undefined;
   #isInPlace = true;
   #isChecking = false;
 
-  private constructor(layout: Layout, opened: BigIntStats, everyMs: number) {
+  private constructor(layout: Layout, opened: BigIntStats, denied: readonly string[], everyMs: number) {
     this.#layout = layout;
     this.#opened = opened;
+    this.#deniedAtStart = denied;
     this.#timer = setInterval(() => void this.#check(), everyMs).unref();
   }
 
   /** The directory must be open. */
   static async start(layout: Layout, everyMs = CHECK_EVERY_MS): Promise<DirectoryWatch> {
-    return new DirectoryWatch(layout, await statLock(layout), everyMs);
+    return new DirectoryWatch(layout, await statLock(layout), await deniedPaths(layout), everyMs);
   }
 
   close(): void {
@@ -35,9 +40,14 @@ export class DirectoryWatch {
   }
 
   problems(): readonly string[] {
-    if (this.#isInPlace) return [];
+    if (!this.#isInPlace) {
+      return [
+        `${this.#layout.directory} was deleted, unmounted or replaced, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create" before you stop any of them`,
+      ];
+    }
+    if (this.#denied === undefined) return [];
     return [
-      `${this.#layout.directory} was deleted, unmounted or replaced, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create" before you stop any of them`,
+      `the replica may no longer write to ${this.#denied}, so it may end at any time and fail to start: give the data directory and all its files back to its user (chown -R), with permission to write`,
     ];
   }
 
@@ -46,6 +56,7 @@ export class DirectoryWatch {
     if (this.#isChecking) return;
     this.#isChecking = true;
     try {
+      this.#denied = (await deniedPaths(this.#layout)).find((path) => !this.#deniedAtStart.includes(path));
       const { dev, ino } = await statLock(this.#layout);
       this.#isInPlace = dev === this.#opened.dev && ino === this.#opened.ino;
     } catch (error) {
@@ -55,6 +66,17 @@ export class DirectoryWatch {
       this.#isChecking = false;
     }
   }
+}
+
+/** The main folders and files that this user may not read and write. Those that don't exist are left out. */
+async function deniedPaths({ directory, lock, log, store, storeFile }: Layout): Promise<string[]> {
+  const denied: string[] = [];
+  for (const path of [directory, lock, log, store, storeFile]) {
+    await access(path, constants.R_OK | constants.W_OK).catch(({ code }: NodeJS.ErrnoException) => {
+      if (code === "EACCES") denied.push(path);
+    });
+  }
+  return denied;
 }
 
 /** The lock file is never renamed or written anew while a replica runs. */
