@@ -54,6 +54,9 @@ const ANSWER_MAX_BYTES = 64 * 1024;
 
 /** A warning follows this many failed attempts in a row. With the default backoff they take about 10 s. */
 const FAILURES_UNTIL_WARNING = 20;
+/** These take at least 40 s with the default backoff, so the log does not drop the next warning as a repetition. */
+const FAILURES_BETWEEN_WARNINGS = 80;
+const WARNINGS_PER_OUTAGE_MAX = 8;
 
 /** The reason why an attempt ended. Only "lost" means that the peer's process may have ended. */
 type End = { readonly cause: "lost" | "ended" | "own" | "stopped"; readonly error: PeerError };
@@ -85,6 +88,8 @@ export class OutgoingStream {
   #dropped = false;
   /** Attempts in a row that did not open the stream. */
   #failures = 0;
+  /** The reasons in the warnings about the present outage. */
+  readonly #warnedOf = new Set<string>();
 
   constructor(parts: OutgoingParts, options: OutgoingStreamOptions) {
     const { limits, random } = parts;
@@ -326,11 +331,17 @@ export class OutgoingStream {
     if (formerUrl !== undefined && formerUrl !== hello.peerUrl) links.mayBeAt(hello.to, formerUrl);
   }
 
-  /** Warns once for each outage. A refusal has a warning of its own. */
+  /**
+   * Warns once for each reason of an outage: a member that was down may come back behind a firewall, or with another
+   * certificate. A refusal has a warning of its own.
+   */
   #countFailure({ token, address }: Attempt, { refusal, message }: PeerError): void {
     const { peer, warnsOfOutage } = this.#options;
     this.#failures = token === undefined && refusal === undefined ? this.#failures + 1 : 0;
-    if (this.#failures !== FAILURES_UNTIL_WARNING || !warnsOfOutage()) return;
+    if (this.#failures === 0) this.#warnedOf.clear();
+    if (this.#failures % FAILURES_BETWEEN_WARNINGS !== FAILURES_UNTIL_WARNING || !warnsOfOutage()) return;
+    if (this.#warnedOf.has(message) || this.#warnedOf.size >= WARNINGS_PER_OUTAGE_MAX) return;
+    this.#warnedOf.add(message);
     this.#parts.log?.record("peer.unreachable", { peer: formatId(peer), address, reason: message });
   }
 

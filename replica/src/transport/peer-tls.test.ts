@@ -176,6 +176,30 @@ describe("members that require TLS", () => {
     ]);
   });
 
+  test("warn again if a member can't be reached for another reason", async () => {
+    const one = await network.member(1n, { log, limits: { backoffMinMs: 1, backoffMaxMs: 2 } });
+    // The log drops lines that follow each other as fast as in this test, so the calls are checked.
+    const record = vi.spyOn(log, "record");
+    let code = "EAI_AGAIN";
+    const fail = (_host: string, _options: unknown, done: () => void) =>
+      process.nextTick(done, Object.assign(new Error(`getaddrinfo ${code}`), { code }));
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(fail as never);
+    onTestFinished(() => {
+      record.mockRestore();
+      lookup.mockRestore();
+    });
+    one.transport.setPeers([{ memberId: 4n, peerUrl: "http://four.peers.example:1" }]);
+    const calls = (id: string) => record.mock.calls.filter(([msgId]) => msgId === id);
+    await until("many attempts", () => calls("peer.disconnected").length > 200);
+    expect(calls("peer.unreachable")).toHaveLength(1);
+
+    code = "ENOTFOUND";
+    await until("the second warning", () => calls("peer.unreachable").length > 1);
+    expect(calls("peer.unreachable")[1]?.[1]).toMatchObject({
+      reason: expect.stringContaining("ENOTFOUND"),
+    });
+  });
+
   test("don't warn about a removed member that they can't reach", async () => {
     const one = await member(1n, { mode: "required" });
     // Not member 2: the shared log would drop a second warning about it.
