@@ -1,15 +1,22 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
-import { timeoutText, withWholeTime } from "../error-texts.ts";
-import { isLateLogin, RstoreError } from "../errors.ts";
+import { RstoreError } from "../errors.ts";
 import type { HashResult, ReplicaStatus } from "../types.ts";
 import { version } from "../version.ts";
 import { example } from "./arguments.ts";
+import {
+  allEndpoints,
+  askOne,
+  type EndpointResult,
+  eachStatus,
+  isRefusedCaller,
+  splitText,
+  throwIfCallerRefused,
+} from "./ask-replicas.ts";
 import { type CliIo, CommandContext } from "./context.ts";
-import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
-import { knownMembers } from "./known-members.ts";
+import { CliError, exitCodes } from "./exit-codes.ts";
+import { addHealth } from "./health-command.ts";
 import { bytesText, table } from "./output.ts";
 import { plural } from "./plural.ts";
 import { typedCommand } from "./typed-commands.ts";
@@ -40,128 +47,6 @@ export function addClusterCommands(program: Command, io: CliIo): void {
           ].join("\n"),
       );
     });
-}
-
-interface EndpointResult<T> {
-  readonly endpoint: string;
-  readonly result?: T;
-  readonly error?: RstoreError;
-  /** The result says nothing about the password. */
-  readonly withoutUser?: boolean;
-}
-
-/**
- * Calls one replica. `call` must name the endpoint in each request. Otherwise the client sends it to the leader, and the
- * leader's state is reported as that of this replica.
- */
-async function askOne<T>(
-  context: CommandContext,
-  endpoint: string,
-  call: (client: Client) => Promise<T>,
-  timeoutMs = context.options.timeout,
-): Promise<EndpointResult<T>> {
-  const options = { endpoints: [endpoint], timeoutMs };
-  return resultOf(endpoint, () => context.withClient(call, options));
-}
-
-/** A member without a leader can't check a password that it does not know. Its status needs no user. */
-async function askStatus(
-  context: CommandContext,
-  endpoint: string,
-  timeoutMs: number,
-): Promise<EndpointResult<ReplicaStatus>> {
-  const call = (client: Client) => client.status({ endpoint });
-  const asked = await askOne(context, endpoint, call, timeoutMs);
-  if (asked.error === undefined || !isLateLogin(asked.error)) return asked;
-  const options = { endpoints: [endpoint], timeoutMs, withoutUser: true };
-  return { ...(await resultOf(endpoint, () => context.withClient(call, options))), withoutUser: true };
-}
-
-async function resultOf<T>(endpoint: string, call: () => Promise<T>): Promise<EndpointResult<T>> {
-  try {
-    return { endpoint, result: await call() };
-  } catch (error) {
-    if (error instanceof RstoreError) return { endpoint, error };
-    throw error;
-  }
-}
-
-function isRefusedCaller(error: RstoreError | undefined): boolean {
-  return error?.reason === "unauthenticated" || error?.reason === "permission-denied";
-}
-
-/** A wrong password or an unusable token is no fault of the members, and must not look like an outage. */
-function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): void {
-  const refused = all.find(({ error }) => isRefusedCaller(error));
-  const isAccepted = all.some(({ result, withoutUser }) => result !== undefined && withoutUser !== true);
-  if (refused !== undefined && !isAccepted) throw refused.error;
-}
-
-/** After one replica has answered, the others get only this much time. */
-const silentMemberMs = 2_000;
-
-/** The status of several replicas. An unreachable replica does not delay the others. */
-async function eachStatus(
-  context: CommandContext,
-  endpoints: readonly string[],
-): Promise<EndpointResult<ReplicaStatus>[]> {
-  const { timeout } = context.options;
-  const beganMs = performance.now();
-  const deadlineMs = beganMs + timeout;
-  let answered = false;
-  const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    for (;;) {
-      const leftMs = Math.max(1, deadlineMs - performance.now());
-      const timeoutMs = Math.min(leftMs, silentMemberMs);
-      const asked = await askStatus(context, endpoint, timeoutMs);
-      answered ||= asked.result !== undefined;
-      const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
-      if (!answered && !isOver) continue;
-      if (!(asked.error instanceof RstoreError)) return asked;
-      const waitedMs = Math.round(performance.now() - beganMs);
-      const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;
-      return { ...asked, error: withWholeTime(asked.error, time) };
-    }
-  };
-  return Promise.all(endpoints.map(one));
-}
-
-/**
- * The client URLs of all members, and the given endpoints that belong to other clusters. Just the given endpoints if none
- * returns the members.
- */
-async function allEndpoints(context: CommandContext, given: boolean): Promise<string[]> {
-  // Without an endpoint, no check would fail.
-  if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
-  if (given) return context.endpoints;
-  try {
-    const { header, members } = await context.withClient(knownMembers);
-    const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl)).filter((url) => url !== "");
-    if (urls.length === 0) return context.endpoints;
-    // A member and the one that replaces it on the same host share a URL until the change ends.
-    return [...new Set(urls), ...(await foreignEndpoints(context, header.clusterId, urls))];
-  } catch (error) {
-    if (error instanceof RstoreError) return context.endpoints;
-    throw error;
-  }
-}
-
-/** Each of several clusters looks healthy by itself, while clients write to any of them (B3). */
-async function foreignEndpoints(
-  context: CommandContext,
-  clusterId: bigint,
-  memberUrls: readonly string[],
-): Promise<string[]> {
-  if (context.endpoints.length === 1) return [];
-  const timeoutMs = Math.min(context.options.timeout, silentMemberMs);
-  const asked = await Promise.all(
-    context.endpoints
-      .filter((endpoint) => !memberUrls.includes(endpoint))
-      .map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs)),
-  );
-  return asked
-    .filter(({ result }) => ![0n, clusterId].includes(result?.header.clusterId ?? 0n))
-    .map(({ endpoint }) => endpoint);
 }
 
 function addStatus(program: Command, io: CliIo): void {
@@ -197,14 +82,6 @@ function addStatus(program: Command, io: CliIo): void {
         );
       }
     });
-}
-
-/** Undefined unless the replicas belong to different clusters. */
-function splitText(all: readonly (ReplicaStatus | undefined)[]): string | undefined {
-  const ids = new Set(all.map((one) => one?.header.clusterId ?? 0n));
-  const clusters = [...ids].filter((id) => id !== 0n).map(idText);
-  if (clusters.length <= 1) return undefined;
-  return `the replicas belong to different clusters, ${clusters.join(" and ")}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
 }
 
 /** Also if the others answer with empty disks, or as learners on new ones. */
@@ -286,103 +163,6 @@ function statusTable(all: readonly EndpointResult<ReplicaStatus>[]): Promise<str
           ? "ok"
           : `${result.problems.length} ${plural(result.problems.length, "problem")}`,
       ];
-    }),
-  );
-}
-
-function addHealth(program: Command, io: CliIo): void {
-  program
-    .command("health")
-    .description(
-      "check that the cluster serves requests: a linearizable read through each endpoint, which needs a majority",
-    )
-    .option("--write", "also send a write through the log; it changes nothing")
-    .option("--members", "ask every member, not only the given endpoints")
-    .addHelpText("after", example("rstore health --members", "rstore health --write && echo writable"))
-    .action(async (flags: { readonly write?: boolean; readonly members?: boolean }, command: Command) => {
-      const context = new CommandContext(io, command);
-      const endpoints = await allEndpoints(context, flags.members !== true);
-      const asked = await Promise.all(
-        endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
-      );
-      throwIfCallerRefused(asked);
-      const all = flags.members === true ? await withMissingLinks(context, asked) : asked;
-      await context.print(
-        all.map((one) => ({
-          endpoint: one.endpoint,
-          healthy: healthy(one),
-          ...(one.result !== undefined && { tookMs: one.result.tookMs }),
-          ...(one.status !== undefined && { problems: one.status.problems }),
-          ...(one.error !== undefined && { reason: one.error.reason, error: one.error.message }),
-        })),
-        () =>
-          table(
-            ["endpoint", "healthy", "took", "problem"],
-            all.map((one) => [
-              one.endpoint,
-              healthy(one) ? "yes" : "no",
-              one.result === undefined ? "" : `${one.result.tookMs.toFixed(1)} ms`,
-              [...(one.error === undefined ? [] : [one.error.message]), ...(one.status?.problems ?? [])].join(
-                "; ",
-              ),
-            ]),
-          ),
-      );
-      const split = splitText(all.map(({ status }) => status));
-      if (split !== undefined) {
-        // Without --members, a script may check several stores in one call.
-        if (flags.members === true) throw new CliError(exitCodes.unavailable, split);
-        context.progress(split);
-      }
-      if (!all.every(healthy)) throw new CliError(exitCodes.unavailable);
-    });
-}
-
-interface Health extends EndpointResult<{ readonly tookMs: number }> {
-  /** What the replica says of itself; undefined without an answer. */
-  readonly status?: ReplicaStatus;
-}
-
-function healthy({ error, status }: Health): boolean {
-  return error === undefined && status?.problems.length === 0;
-}
-
-/** Also asks the replica for its problems, because they often explain why the request failed. */
-async function askHealth(context: CommandContext, endpoint: string, write: boolean): Promise<Health> {
-  const { probe } = await import("./probe.ts");
-  const probed = await resultOf(endpoint, () => probe(context, endpoint, write));
-  if (probed.error?.reason === "unavailable") return probed;
-  const timeoutMs = probed.error === undefined ? context.options.timeout : silentMemberMs;
-  const asked = await askStatus(context, endpoint, timeoutMs);
-  const { result, error = asked.error } = probed;
-  const status = asked.result;
-  return { endpoint, ...(result && { result }), ...(error && { error }), ...(status && { status }) };
-}
-
-const linkPollMs = 200;
-
-/**
- * Adds a problem to each healthy voter that has no connection to another healthy one. Such a cluster serves, but may elect
- * no new leader. Members take a moment to dial one that has just started, so a connection counts as missing only after the timeout.
- */
-async function withMissingLinks(context: CommandContext, asked: readonly Health[]): Promise<Health[]> {
-  const deadlineMs = performance.now() + context.options.timeout;
-  const others = asked.filter(healthy).flatMap(({ status }) => status ?? []);
-  return Promise.all(
-    asked.map(async (one) => {
-      if (one.status === undefined || !healthy(one)) return one;
-      const missingAt = (status: ReplicaStatus | undefined) =>
-        others.filter(({ header }) => status?.disconnectedVoters.includes(header.memberId));
-      let missing = missingAt(one.status);
-      while (missing.length > 0 && performance.now() < deadlineMs) {
-        await sleep(linkPollMs);
-        missing = missingAt((await askStatus(context, one.endpoint, silentMemberMs)).result ?? one.status);
-      }
-      const problems = missing.map(
-        ({ name, header }) =>
-          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls, DNS and certificates for its peer port`,
-      );
-      return { ...one, status: { ...one.status, problems: [...one.status.problems, ...problems] } };
     }),
   );
 }

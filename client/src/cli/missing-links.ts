@@ -35,7 +35,7 @@ async function askLinks(context: CommandContext, voters: readonly Member[]): Pro
   );
 }
 
-/** Describes the missing connections if they are harmful for longer than members need to dial each other. */
+/** Asks for up to `dialMaxMs`, and describes the missing connections if `isHarmful` held for all of that time. */
 async function lastingHarm(
   context: CommandContext,
   voters: readonly Member[],

@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 
 export type FileLock =
   | { readonly kind: "taken"; readonly release: () => void }
-  /** `held`: by another holder. `unsupported`: the file system gives no locks. */
+  /** `held`: somebody else has the lock. `unsupported`: the file system gives no locks. */
   | { readonly kind: "held" | "unsupported" | "failed"; readonly cause: Error };
 
 export const NO_LOCKS_TEXT =

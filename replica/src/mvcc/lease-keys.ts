@@ -22,7 +22,7 @@ export interface KeyIntervals {
 export class LeaseKeys {
   readonly #overlay: Overlay;
   readonly #writer = new ByteWriter();
-  /** For some leases, the sets that are known to have all their keys. `moved` keeps this true, so no result depends on it. */
+  /** A cache of the successful checks of `areWithin`, by lease. `moved` removes the entries that a new key makes wrong. */
   readonly #within = new Map<bigint, Set<KeyIntervals>>();
   #rememberedChecks = 0;
 

@@ -9,8 +9,8 @@ export function ownWhereabouts({ name, peerAdvertise, clientAdvertise }: Replica
 }
 
 /**
- * Whether the record must be updated with what the member reports. Another name or another URL for clients alone is no
- * reason, because `rstore member add` may have chosen them, such as the URL of a proxy. A new scheme is a reason.
+ * A record is outdated if the member reports another peer URL, or has turned TLS for clients on or off. Other differences
+ * are kept, because `rstore member add` may have chosen another name, or the URL of a proxy for clients.
  */
 export function isOutdated(record: Whereabouts, reported: Whereabouts): boolean {
   const hasNewScheme =

@@ -163,7 +163,7 @@ describe("the reserve", () => {
   it("takes its whole size on a file system that compresses", async () => {
     await watch().check();
     const reserve = readFileSync(reserveFile());
-    // With this window, repeated blocks are found, too.
+    // The window of 8 MiB covers the whole file, so repeated blocks would be compressed, too.
     const params = { [constants.ZSTD_c_windowLog]: 23 };
     expect(zstdCompressSync(reserve, { params }).byteLength).toBeGreaterThanOrEqual(reserveMaxBytes);
   });

@@ -214,7 +214,7 @@ async function makeReserve(machine: Machine, path: string, bytes: number): Promi
     file = await files.open(path, "w");
     const block = Buffer.alloc(Math.min(mebibyte, bytes));
     for (let at = 0; at < bytes; at += block.byteLength) {
-      // Equal blocks could be stored only once.
+      // Each block gets new contents, because some file systems store equal blocks only once.
       machine.makeIncompressible(block);
       await file.write(block.subarray(0, Math.min(block.byteLength, bytes - at)), at);
     }

@@ -58,8 +58,8 @@ async function makeDirectory(files: FileSystem, path: string): Promise<void> {
 }
 
 /**
- * This process created nothing in a parent folder that belongs to another user, or that is on a read-only image such as
- * SquashFS, which can't be flushed. If the data directory itself can't be flushed, the start fails later.
+ * The parent folder can't be flushed if it belongs to another user, or is in a read-only image such as SquashFS. Then this
+ * process has created nothing in it, so no flush is needed. The data directory itself is flushed later.
  */
 function ignoreForeignParent(error: unknown): void {
   const { code = "" } = error as NodeJS.ErrnoException;

@@ -54,7 +54,7 @@ const ANSWER_MAX_BYTES = 64 * 1024;
 
 /** A warning follows this many failed attempts in a row. With the default backoff they take about 10 s. */
 const FAILURES_UNTIL_WARNING = 20;
-/** These take at least 40 s with the default backoff, so the log does not drop the next warning as a repetition. */
+/** With the default backoff this many attempts take at least 40 s. The log would drop an earlier warning as a repetition. */
 const FAILURES_BETWEEN_WARNINGS = 80;
 const WARNINGS_PER_OUTAGE_MAX = 8;
 

@@ -13,7 +13,7 @@ export class DirectoryWatch {
   readonly #layout: Layout;
   readonly #opened: BigIntStats;
   readonly #timer: NodeJS.Timeout;
-  /** `access` ignores capabilities, so a path that it denies at the start is no problem. */
+  /** A process with Linux capabilities can open paths that `access` denies. Such paths are never reported. */
   readonly #deniedAtStart: readonly string[];
   #denied: string | undefined;
   #isInPlace = true;

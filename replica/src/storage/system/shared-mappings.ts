@@ -5,7 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 /** SQLITE_IOERR_SHMMAP: the index of a write-ahead log could not be mapped. */
 const MAPPING_FAILED = 5386;
 
-/** On a disk with less space, a write through a mapping could end the process with SIGBUS. */
+/** The check is skipped below this much free space, because SQLite's write to its mapping could then cause SIGBUS. */
 const FREE_MIN_BYTES = 4 * 1024 * 1024;
 
 /**

@@ -61,7 +61,7 @@ export class PartFile implements BackupSink {
   }
 }
 
-/** Some shares, such as those of VirtualBox and older SMB clients, can't flush a folder. Their server keeps the names. */
+/** Ignores EINVAL, with which VirtualBox's shared folders and older SMB clients refuse every flush of a folder. */
 async function flushFolder(path: string): Promise<void> {
   const folder = await open(path);
   try {

@@ -1,0 +1,138 @@
+import { idText } from "../bytes.ts";
+import type { Client } from "../client.ts";
+import { timeoutText, withWholeTime } from "../error-texts.ts";
+import { isLateLogin, RstoreError } from "../errors.ts";
+import type { ReplicaStatus } from "../types.ts";
+import type { CommandContext } from "./context.ts";
+import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
+import { knownMembers } from "./known-members.ts";
+
+export interface EndpointResult<T> {
+  readonly endpoint: string;
+  readonly result?: T;
+  readonly error?: RstoreError;
+  /** The result says nothing about the password. */
+  readonly withoutUser?: boolean;
+}
+
+/**
+ * Calls one replica. `call` must name the endpoint in each request. Otherwise the client sends it to the leader, and the
+ * leader's state is reported as that of this replica.
+ */
+export async function askOne<T>(
+  context: CommandContext,
+  endpoint: string,
+  call: (client: Client) => Promise<T>,
+  timeoutMs = context.options.timeout,
+): Promise<EndpointResult<T>> {
+  const options = { endpoints: [endpoint], timeoutMs };
+  return resultOf(endpoint, () => context.withClient(call, options));
+}
+
+/** A member without a leader can't check a password that it does not know. Its status needs no user. */
+export async function askStatus(
+  context: CommandContext,
+  endpoint: string,
+  timeoutMs: number,
+): Promise<EndpointResult<ReplicaStatus>> {
+  const call = (client: Client) => client.status({ endpoint });
+  const asked = await askOne(context, endpoint, call, timeoutMs);
+  if (asked.error === undefined || !isLateLogin(asked.error)) return asked;
+  const options = { endpoints: [endpoint], timeoutMs, withoutUser: true };
+  return { ...(await resultOf(endpoint, () => context.withClient(call, options))), withoutUser: true };
+}
+
+export async function resultOf<T>(endpoint: string, call: () => Promise<T>): Promise<EndpointResult<T>> {
+  try {
+    return { endpoint, result: await call() };
+  } catch (error) {
+    if (error instanceof RstoreError) return { endpoint, error };
+    throw error;
+  }
+}
+
+export function isRefusedCaller(error: RstoreError | undefined): boolean {
+  return error?.reason === "unauthenticated" || error?.reason === "permission-denied";
+}
+
+/** A wrong password or an unusable token is no fault of the members, and must not look like an outage. */
+export function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): void {
+  const refused = all.find(({ error }) => isRefusedCaller(error));
+  const isAccepted = all.some(({ result, withoutUser }) => result !== undefined && withoutUser !== true);
+  if (refused !== undefined && !isAccepted) throw refused.error;
+}
+
+/** After one replica has answered, the others get only this much time. */
+export const silentMemberMs = 2_000;
+
+/** The status of several replicas. An unreachable replica does not delay the others. */
+export async function eachStatus(
+  context: CommandContext,
+  endpoints: readonly string[],
+): Promise<EndpointResult<ReplicaStatus>[]> {
+  const { timeout } = context.options;
+  const beganMs = performance.now();
+  const deadlineMs = beganMs + timeout;
+  let answered = false;
+  const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
+    for (;;) {
+      const leftMs = Math.max(1, deadlineMs - performance.now());
+      const timeoutMs = Math.min(leftMs, silentMemberMs);
+      const asked = await askStatus(context, endpoint, timeoutMs);
+      answered ||= asked.result !== undefined;
+      const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
+      if (!answered && !isOver) continue;
+      if (!(asked.error instanceof RstoreError)) return asked;
+      const waitedMs = Math.round(performance.now() - beganMs);
+      const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;
+      return { ...asked, error: withWholeTime(asked.error, time) };
+    }
+  };
+  return Promise.all(endpoints.map(one));
+}
+
+/**
+ * The client URLs of all members, and the given endpoints that belong to other clusters. Just the given endpoints if none
+ * returns the members.
+ */
+export async function allEndpoints(context: CommandContext, given: boolean): Promise<string[]> {
+  // Without an endpoint, no check would fail.
+  if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
+  if (given) return context.endpoints;
+  try {
+    const { header, members } = await context.withClient(knownMembers);
+    const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl)).filter((url) => url !== "");
+    if (urls.length === 0) return context.endpoints;
+    // A member and the one that replaces it on the same host share a URL until the change ends.
+    return [...new Set(urls), ...(await foreignEndpoints(context, header.clusterId, urls))];
+  } catch (error) {
+    if (error instanceof RstoreError) return context.endpoints;
+    throw error;
+  }
+}
+
+/** Each of several clusters looks healthy by itself, while clients write to any of them (B3). */
+async function foreignEndpoints(
+  context: CommandContext,
+  clusterId: bigint,
+  memberUrls: readonly string[],
+): Promise<string[]> {
+  if (context.endpoints.length === 1) return [];
+  const timeoutMs = Math.min(context.options.timeout, silentMemberMs);
+  const asked = await Promise.all(
+    context.endpoints
+      .filter((endpoint) => !memberUrls.includes(endpoint))
+      .map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs)),
+  );
+  return asked
+    .filter(({ result }) => ![0n, clusterId].includes(result?.header.clusterId ?? 0n))
+    .map(({ endpoint }) => endpoint);
+}
+
+/** Undefined unless the replicas belong to different clusters. */
+export function splitText(all: readonly (ReplicaStatus | undefined)[]): string | undefined {
+  const ids = new Set(all.map((one) => one?.header.clusterId ?? 0n));
+  const clusters = [...ids].filter((id) => id !== 0n).map(idText);
+  if (clusters.length <= 1) return undefined;
+  return `the replicas belong to different clusters, ${clusters.join(" and ")}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
+}

@@ -1,0 +1,114 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Command } from "commander";
+import { idText } from "../bytes.ts";
+import type { ReplicaStatus } from "../types.ts";
+import { example } from "./arguments.ts";
+import {
+  allEndpoints,
+  askStatus,
+  type EndpointResult,
+  resultOf,
+  silentMemberMs,
+  splitText,
+  throwIfCallerRefused,
+} from "./ask-replicas.ts";
+import { type CliIo, CommandContext } from "./context.ts";
+import { CliError, exitCodes } from "./exit-codes.ts";
+import { table } from "./output.ts";
+
+export function addHealth(program: Command, io: CliIo): void {
+  program
+    .command("health")
+    .description(
+      "check that the cluster serves requests: a linearizable read through each endpoint, which needs a majority",
+    )
+    .option("--write", "also send a write through the log; it changes nothing")
+    .option("--members", "ask every member, not only the given endpoints")
+    .addHelpText("after", example("rstore health --members", "rstore health --write && echo writable"))
+    .action(async (flags: { readonly write?: boolean; readonly members?: boolean }, command: Command) => {
+      const context = new CommandContext(io, command);
+      const endpoints = await allEndpoints(context, flags.members !== true);
+      const asked = await Promise.all(
+        endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
+      );
+      throwIfCallerRefused(asked);
+      const all = flags.members === true ? await withMissingLinks(context, asked) : asked;
+      await context.print(
+        all.map((one) => ({
+          endpoint: one.endpoint,
+          healthy: healthy(one),
+          ...(one.result !== undefined && { tookMs: one.result.tookMs }),
+          ...(one.status !== undefined && { problems: one.status.problems }),
+          ...(one.error !== undefined && { reason: one.error.reason, error: one.error.message }),
+        })),
+        () =>
+          table(
+            ["endpoint", "healthy", "took", "problem"],
+            all.map((one) => [
+              one.endpoint,
+              healthy(one) ? "yes" : "no",
+              one.result === undefined ? "" : `${one.result.tookMs.toFixed(1)} ms`,
+              [...(one.error === undefined ? [] : [one.error.message]), ...(one.status?.problems ?? [])].join(
+                "; ",
+              ),
+            ]),
+          ),
+      );
+      const split = splitText(all.map(({ status }) => status));
+      if (split !== undefined) {
+        // Without --members, a script may check several stores in one call.
+        if (flags.members === true) throw new CliError(exitCodes.unavailable, split);
+        context.progress(split);
+      }
+      if (!all.every(healthy)) throw new CliError(exitCodes.unavailable);
+    });
+}
+
+interface Health extends EndpointResult<{ readonly tookMs: number }> {
+  /** What the replica says of itself; undefined without an answer. */
+  readonly status?: ReplicaStatus;
+}
+
+function healthy({ error, status }: Health): boolean {
+  return error === undefined && status?.problems.length === 0;
+}
+
+/** Also asks the replica for its problems, because they often explain why the request failed. */
+async function askHealth(context: CommandContext, endpoint: string, write: boolean): Promise<Health> {
+  const { probe } = await import("./probe.ts");
+  const probed = await resultOf(endpoint, () => probe(context, endpoint, write));
+  if (probed.error?.reason === "unavailable") return probed;
+  const timeoutMs = probed.error === undefined ? context.options.timeout : silentMemberMs;
+  const asked = await askStatus(context, endpoint, timeoutMs);
+  const { result, error = asked.error } = probed;
+  const status = asked.result;
+  return { endpoint, ...(result && { result }), ...(error && { error }), ...(status && { status }) };
+}
+
+const linkPollMs = 200;
+
+/**
+ * Adds a problem to each healthy voter that has no connection to another healthy one. Such a cluster serves, but may elect
+ * no new leader. Members take a moment to dial one that has just started, so a connection counts as missing only after the timeout.
+ */
+async function withMissingLinks(context: CommandContext, asked: readonly Health[]): Promise<Health[]> {
+  const deadlineMs = performance.now() + context.options.timeout;
+  const others = asked.filter(healthy).flatMap(({ status }) => status ?? []);
+  return Promise.all(
+    asked.map(async (one) => {
+      if (one.status === undefined || !healthy(one)) return one;
+      const missingAt = (status: ReplicaStatus | undefined) =>
+        others.filter(({ header }) => status?.disconnectedVoters.includes(header.memberId));
+      let missing = missingAt(one.status);
+      while (missing.length > 0 && performance.now() < deadlineMs) {
+        await sleep(linkPollMs);
+        missing = missingAt((await askStatus(context, one.endpoint, silentMemberMs)).result ?? one.status);
+      }
+      const problems = missing.map(
+        ({ name, header }) =>
+          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls, DNS and certificates for its peer port`,
+      );
+      return { ...one, status: { ...one.status, problems: [...one.status.problems, ...problems] } };
+    }),
+  );
+}
