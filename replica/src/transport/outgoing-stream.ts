@@ -320,15 +320,15 @@ export class OutgoingStream {
     this.#options.ended(attempt.token !== undefined);
   }
 
-  /** A member that has moved to the peer's address connects to itself. The two may have exchanged their addresses. */
+  /**
+   * Another member, or this one, answered at the address of the peer. If this member has moved, the peer may not know
+   * where to send its hello, so this member has to find the peer.
+   */
   #metOther({ hello, address }: Attempt, other: MemberId): void {
     const { handler, links } = this.#parts;
-    if (other !== hello.from) {
-      links.foundAt(other, address);
-      return;
-    }
+    if (other !== hello.from) links.foundAt(other, address);
     const formerUrl = handler.configuredUrl();
-    if (formerUrl !== undefined && formerUrl !== hello.peerUrl) links.mayBeAt(hello.to, formerUrl);
+    if (formerUrl !== undefined && formerUrl !== hello.peerUrl) links.searchFor(hello.to, formerUrl);
   }
 
   /**

@@ -115,12 +115,15 @@ describe("backoff", () => {
 
 test("a peer is sought where it last answered, until its hello states an address", () => {
   const { links, inbound } = setUp();
-  links.mayBeAt(2n, "http://guessed");
-  expect(links.heardAt(2n)).toEqual(["http://guessed"]);
+  links.dials(3n, "http://third");
+  links.searchFor(2n, "http://own");
+  expect(links.heardAt(2n)).toEqual(["http://own", "http://third"]);
   links.foundAt(2n, "http://first");
   links.foundAt(2n, "http://second");
-  links.mayBeAt(2n, "http://guessed");
   expect(links.heardAt(2n)).toEqual(["http://second"]);
+  for (let refusals = 0; refusals < 2; refusals++) links.searchFor(2n, "http://own");
+  links.foundAt(2n, "http://second");
+  expect(links.heardAt(2n)).toEqual(["http://second", "http://own", "http://third"]);
 
   links.opened({ ...inbound("control"), hello: { ...hello(1n), peerUrl: "http://stated" } });
   links.foundAt(2n, "http://copy");

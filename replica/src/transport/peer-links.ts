@@ -47,7 +47,9 @@ interface PeerRecord {
   readonly outgoing: Set<ProcessLink>;
   heardAt: readonly string[];
   /** Where to look for a peer that has sent no hello. */
-  soughtAt: string | undefined;
+  soughtAt: readonly string[];
+  /** The peer's address in the configuration; undefined until it is dialled. */
+  configuredUrl: string | undefined;
   /** The first attempt at the configured address; undefined when it has ended. */
   firstDial: { readonly peerUrl: string; readonly ended: Promise<void> } | undefined;
   /** The last process that was refused because another one answered, and the time of the refusal. */
@@ -84,10 +86,10 @@ export class PeerLinks {
     return { peer, lossesBefore: this.#record(peer).losses };
   }
 
-  /** Further addresses of the peer, from its last admitted stream, or else from {@link foundAt} or {@link mayBeAt}. */
+  /** Further addresses of the peer, from its last admitted stream, or else from {@link foundAt} and {@link searchFor}. */
   heardAt(peer: MemberId): readonly string[] {
-    const { heardAt = [], soughtAt } = this.#records.get(peer) ?? {};
-    return heardAt.length > 0 || soughtAt === undefined ? heardAt : [soughtAt];
+    const { heardAt = [], soughtAt = [] } = this.#records.get(peer) ?? {};
+    return heardAt.length > 0 ? heardAt : soughtAt;
   }
 
   /**
@@ -96,12 +98,15 @@ export class PeerLinks {
    */
   foundAt(peer: MemberId, peerUrl: string): void {
     const record = this.#records.get(peer);
-    if (record !== undefined) record.soughtAt = peerUrl;
+    // A repeated refusal must not change the list, because each change makes the dialling begin at its start.
+    if (record !== undefined && record.soughtAt[0] !== peerUrl) record.soughtAt = [peerUrl];
   }
 
-  /** A guess, which does not replace an address at which the peer has answered. */
-  mayBeAt(peer: MemberId, peerUrl: string): void {
-    this.#record(peer).soughtAt ??= peerUrl;
+  /** Adds the addresses of all members to those at which the peer is sought, since it may have taken any of them. */
+  searchFor(peer: MemberId, ownFormerUrl: string): void {
+    const record = this.#record(peer);
+    const configured = [...this.#records.values()].flatMap(({ configuredUrl }) => configuredUrl ?? []);
+    record.soughtAt = [...new Set([...record.soughtAt, ownFormerUrl, ...configured])];
   }
 
   /**
@@ -111,6 +116,7 @@ export class PeerLinks {
   dials(peer: MemberId, peerUrl: string): () => void {
     const record = this.#record(peer);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
+    record.configuredUrl = peerUrl;
     record.firstDial = { peerUrl, ended };
     return () => {
       record.firstDial = undefined;
@@ -230,7 +236,8 @@ export class PeerLinks {
         inbound: new Map(),
         outgoing: new Set(),
         heardAt: [],
-        soughtAt: undefined,
+        soughtAt: [],
+        configuredUrl: undefined,
         firstDial: undefined,
         refused: undefined,
       };

@@ -412,3 +412,19 @@ test("two members that have exchanged their addresses find each other", async ()
   await linked(two, one);
   await linked(one, two);
 });
+
+test("after three members have rotated their addresses, one that starts late is found", async () => {
+  const [late, two, three] = [await network.member(1n), await network.member(2n), await network.member(3n)];
+  const { port } = late.server;
+  await late.close();
+  for (const { handler, url } of [two, three]) handler.peerUrl = url;
+  three.handler.formerUrl = two.url;
+  three.transport.setPeers([
+    { memberId: 1n, peerUrl: three.url },
+    { memberId: 2n, peerUrl: late.url },
+  ]);
+  // Member 3 now knows where member 2 is, and no longer dials that member's former address.
+  two.transport.setPeers([{ memberId: 3n, peerUrl: three.url }]);
+  await linked(three, two);
+  await linked(three, await network.member(1n, { port }));
+});
