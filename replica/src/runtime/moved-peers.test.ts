@@ -9,7 +9,7 @@ vi.mock("./member-admin.ts");
 const log = { record: vi.fn() };
 
 /** Returns the changes of members that a leader proposes after `events`. Its peer is member 2. */
-function changesAfter(events: (moved: MovedPeers) => void): unknown[] {
+function changesAfter(events: (moved: MovedPeers) => void, leaderUrl = "http://a:4101"): unknown[] {
   const configuration = { voters: [2n], learners: [], outgoing: [] };
   const member = {
     isLeader: true,
@@ -18,7 +18,13 @@ function changesAfter(events: (moved: MovedPeers) => void): unknown[] {
   };
   const timers: (() => void)[] = [];
   const clock = { nowMs: () => 0, after: (_ms: number, task: () => void) => timers.push(task) };
-  const parts = { member: () => member, clock, limits: { rememberedPeersMax: 3 }, log };
+  const parts = {
+    member: () => member,
+    whereabouts: { peerUrl: leaderUrl },
+    clock,
+    limits: { rememberedPeersMax: 3 },
+    log,
+  };
   const moved = new MovedPeers(parts as unknown as ConstructorParameters<typeof MovedPeers>[0]);
   vi.mocked(changeMembership).mockClear();
   events(moved);
@@ -70,4 +76,25 @@ it.each([
   await vi.waitFor(() =>
     expect(log.record).toHaveBeenCalledWith("peer.moved", expect.objectContaining({ peerName })),
   );
+});
+
+it("a member that is reached at its IP address is recorded anew if another member has taken its address", () => {
+  const other = { from: 3n, name: "b", peerUrl: "http://b:4101", clientUrl: "http://b:4001" } as PeerHello;
+  for (const isOtherFirst of [true, false]) {
+    const changes = changesAfter((moved) => {
+      if (isOtherFirst) moved.admitted(other);
+      moved.admitted({ from: 2n, ...elsewhere } as PeerHello);
+      moved.reached(2n, "http://10.0.0.2:4101");
+      if (!isOtherFirst) moved.admitted(other);
+    });
+    expect(changes).toMatchObject([elsewhere]);
+  }
+});
+
+it("a member that is reached at its IP address is recorded anew if the leader has taken its address", () => {
+  const changes = changesAfter((moved) => {
+    moved.admitted({ from: 2n, ...elsewhere } as PeerHello);
+    moved.reached(2n, "http://10.0.0.2:4101");
+  }, "http://b:4101");
+  expect(changes).toMatchObject([elsewhere]);
 });

@@ -12,6 +12,8 @@ import { isOutdated, updated, type Whereabouts } from "./whereabouts.ts";
 
 interface MovedPeersParts {
   readonly member: () => Member | undefined;
+  /** Of this replica. */
+  readonly whereabouts: Whereabouts;
   readonly clock: Clock;
   readonly limits: RuntimeLimits;
   readonly log: Logger;
@@ -42,6 +44,7 @@ export class MovedPeers {
       this.#parts.member()?.record(from)?.peerUrl === peerUrl || this.#reachedAt.get(from) === peerUrl;
     this.#reachedAt.delete(from);
     if (isConfirmed) this.#compare(from, heard);
+    for (const [peer, last] of this.#heard) if (this.#isDisplaced(peer)) this.#compare(peer, last);
   }
 
   reached(peer: MemberId, peerUrl: string): void {
@@ -53,7 +56,20 @@ export class MovedPeers {
     }
     // A peer that has kept its URL may be reached at its IP address, and still have a new scheme for clients.
     const isKept = this.#parts.member()?.record(peer)?.peerUrl === heard.peerUrl;
-    if (isKept || heard.peerUrl === peerUrl) this.#compare(peer, heard);
+    if (isKept || heard.peerUrl === peerUrl || this.#isDisplaced(peer)) this.#compare(peer, heard);
+  }
+
+  /**
+   * Whether another member now runs at the recorded address of the peer. Then the URL that the peer reports is recorded
+   * without a trial: while DNS lacks the name of a new pod, the peer is reached at its IP address, and stays connected there.
+   */
+  #isDisplaced(peer: MemberId): boolean {
+    const member = this.#parts.member();
+    const recordedUrl = member?.record(peer)?.peerUrl;
+    if (recordedUrl === this.#parts.whereabouts.peerUrl) return true;
+    return [...this.#heard].some(
+      ([id, { peerUrl }]) => id !== peer && peerUrl === recordedUrl && member?.record(id) !== undefined,
+    );
   }
 
   /** Sets the entry of the peer. If the map is full, its oldest entry is dropped. */
