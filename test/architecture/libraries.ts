@@ -3,7 +3,7 @@ export const libraries: readonly { readonly library: RegExp; readonly places: re
   { library: /^lmdb$/, places: ["replica/src/storage/system", "replica/src/storage/damage.test"] },
   // Loaded only for backups in S3.
   { library: /^@aws-sdk\//, places: ["client/src/cli/backup/targets"] },
-  // Locks that are released when their process ends, and the check that a file system can map files.
+  // SQLite provides file locks that end with their process. It also tests whether a file system supports mmap.
   {
     library: /^node:sqlite$/,
     places: ["replica/src/storage/system", "proto/src/program/file-lock", "client/scripts/compile-sources"],

@@ -57,7 +57,7 @@ function isActive({ progress }: Member): boolean {
   return progress?.active !== false;
 }
 
-/** Leadership is usually moved before a member is stopped, which is when the other voters need each other. */
+/** People often move leadership before they stop a member. The remaining voters must then be able to reach each other. */
 export async function warnOfMissingLinks(context: CommandContext, list: MemberList): Promise<void> {
   const voters = list.members.filter(({ kind }) => kind === "voter");
   const harm = await lastingHarm(context, voters, () => true);

@@ -22,7 +22,7 @@ test("a range in a transaction is not compared with each put of the transaction"
     const rows = [...draft.rows({ start: Buffer.from(`${at}/`), end: Buffer.from(`${at}0`) })];
     expect(rows.map(({ key }) => `${key}`)).toEqual([`${at}/k`]);
   }
-  // The lower bound shows that the comparisons were counted. All pairs would take count² of them.
+  // The lower limit fails if nothing was counted. The upper one fails if each put is compared with each range.
   expect(texts.comparisons).toBeGreaterThan(count);
   expect(texts.comparisons).toBeLessThan(5 * count * Math.log2(count));
 });

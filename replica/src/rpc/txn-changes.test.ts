@@ -43,7 +43,7 @@ test("the check for duplicate keys does not compare each put with each deleted r
   } finally {
     spy.mockRestore();
   }
-  // The lower bound shows that the comparisons were counted. All pairs would take count² of them.
+  // The lower limit fails if nothing was counted. The upper one fails if each put is compared with each range.
   expect(texts.comparisons).toBeGreaterThan(count);
   expect(texts.comparisons).toBeLessThan(5 * count * Math.log2(count));
 });

@@ -60,8 +60,9 @@ export class MovedPeers {
   }
 
   /**
-   * Whether another member now runs at the recorded address of the peer. Then the URL that the peer reports is recorded
-   * without a trial: while DNS lacks the name of a new pod, the peer is reached at its IP address, and stays connected there.
+   * Whether another member now runs at the recorded address of the peer. That address is certainly wrong, so the leader
+   * records the URL that the peer reports, even if it has never connected to that URL. It may never do so: if DNS does not
+   * know a new pod yet, the leader connects to the pod's IP address and keeps that connection.
    */
   #isDisplaced(peer: MemberId): boolean {
     const member = this.#parts.member();

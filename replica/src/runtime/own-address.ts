@@ -8,8 +8,8 @@ import { isOutdated, ownWhereabouts, updated } from "./whereabouts.ts";
 
 /**
  * Updates the record of the leader in the configuration after it was restarted at other addresses. The records of other
- * members are updated by moved-peers.ts. If a cluster has one member, its record follows every change of the settings:
- * after a restore, the record may still have the name of the host.
+ * members are updated by moved-peers.ts. If a cluster has one member, its name and URLs are always taken from its
+ * settings. A restore needs this, because without `--name` it names the member after the host.
  */
 export class OwnAddress {
   readonly #parts: Pick<MemberParts, "clock" | "config" | "limits" | "failed">;

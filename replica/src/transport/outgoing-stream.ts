@@ -332,8 +332,8 @@ export class OutgoingStream {
   }
 
   /**
-   * Warns once for each reason of an outage: a member that was down may come back behind a firewall, or with another
-   * certificate. A refusal has a warning of its own.
+   * Logs that the peer is unreachable, and logs it again if the reason changes. For example, a member that was down may
+   * come back behind a firewall. A peer that answers with a refusal is logged elsewhere.
    */
   #countFailure({ token, address }: Attempt, { refusal, message }: PeerError): void {
     const { peer, warnsOfOutage } = this.#options;
