@@ -180,6 +180,7 @@ describe("a cluster of three", () => {
   it("is recovered from one disk when the others are lost, after a person has confirmed it (E13)", async () => {
     const client = cluster().client();
     const { revision } = await client.put("kept", "3");
+    await rstoreJson(cluster(), ["role", "add", "readers"]);
     const state = await stateOf(client);
     await cluster().expectConverged();
     await Promise.all(cluster().replicas.map((replica) => replica.kill()));
@@ -198,5 +199,6 @@ describe("a cluster of three", () => {
     await restored.change({ add: [await restored.addReplica(), await restored.addReplica()] });
     await restored.expectConverged();
     expect(await stateOf(restored.client())).toEqual(state);
+    expect((await restored.client().put("next", "4")).revision).toBe(revision + 1_000_000_001n);
   });
 });

@@ -78,7 +78,8 @@ class BackedUp {
     });
     try {
       for (let left = 2 + this.#random.below(5); left > 0; left--) {
-        store.change(this.#random.below(60));
+        // Empty stores and increments without changes take other paths through a restore.
+        store.change(this.#random.chance(0.3) ? 0 : this.#random.below(60));
         await this.#backUp(`http://127.0.0.1:${server.address.port}`);
         if (this.#random.chance(0.2)) await this.#tidy(1 + this.#random.below(600));
       }

@@ -29,14 +29,15 @@ const NAMES = ["root", "alice", "bob"];
 const smallLimits = { ...limits, backupStepMaxKeys: 3, deleteStepMaxKeys: 2 };
 
 /**
- * A replica without log, peers and disk. All that happens in it depends on the seed. It also changes while its history is
- * read.
+ * A replica without log, peers and disk. All that happens in it depends on the seed. Most stores also change while their
+ * history is read.
  */
 export class RandomStore extends Replica {
   readonly clusterId: bigint;
   /** The time of the leader. */
   nowMs: number;
   readonly #keepsHistory: boolean;
+  readonly #changesWhileRead: boolean;
   /** When each revision was proposed. */
   readonly proposedMs = new Map<number, number>();
   readonly #random: SeededRandom;
@@ -100,6 +101,7 @@ export class RandomStore extends Replica {
     this.clusterId = clusterId;
     this.nowMs = nowMs;
     this.#keepsHistory = random.chance(0.3);
+    this.#changesWhileRead = random.chance(0.7);
     if (base === undefined) this.#found();
   }
 
@@ -108,6 +110,9 @@ export class RandomStore extends Replica {
     const context = encodeMemberRecords([record], CLUSTER_VERSION_SUPPORTED);
     const configuration = { voters: [1n], outgoing: [], learners: [], learnersNext: [], context };
     this.#apply("configuration", encodeConfiguration(configuration));
+    if (this.#random.chance(0.5)) return;
+    const change = { action: "add-user", user: "root", password: "of root" } as const;
+    this.#apply("normal", this.#encode([{ type: "access", change }]));
   }
 
   override status(): ReplicaStatus {
@@ -119,7 +124,7 @@ export class RandomStore extends Replica {
     return {
       revision: cursor.revision,
       step: (visit) => {
-        this.change(this.#random.below(6));
+        if (this.#changesWhileRead) this.change(this.#random.below(6));
         return cursor.step(visit);
       },
       close: () => cursor.close(),

@@ -285,7 +285,7 @@ export class Applier {
    * one. If the commit fails, the process must end.
    */
   freeze(): AppliedBatch | undefined {
-    if (this.#appliedIndex === this.#frozenIndex && this.store.overlay.activeBytes === 0) return undefined;
+    if (this.#appliedIndex === this.#frozenIndex && !this.store.isChanged) return undefined;
     this.store.overlay.set("meta", appliedKey, encodeStoreMeta(this.#storeMeta()));
     this.state.save();
     if (this.#progress !== undefined) {

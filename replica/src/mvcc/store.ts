@@ -61,6 +61,9 @@ export class Store {
   /** Whether a change that was adopted has replaced an earlier one. */
   #hasReplaced = false;
 
+  /** Whether the revision was raised or compacted since the last batch. Neither writes anything to the overlay. */
+  #hasNewCounters = false;
+
   /** Continues from the state of `backend`, of which it reads one record. Throws UnknownFormatError. */
   constructor(backend: KvReader, options: StoreOptions = {}) {
     const record = backend.get("meta", HISTORY_META_KEY);
@@ -97,6 +100,11 @@ export class Store {
 
   get overlay(): Overlay {
     return this.#records.overlay;
+  }
+
+  /** Whether anything has changed since the last batch was frozen. */
+  get isChanged(): boolean {
+    return this.#hasNewCounters || this.overlay.activeBytes > 0;
   }
 
   /** Adds a log entry to the rolling hash. `data` is for an entry that changes no keys. */
@@ -138,6 +146,7 @@ export class Store {
   raiseRevision(revision: bigint): void {
     assert(revision <= BigInt(REVISION_MAX), "revisions are exhausted");
     this.#revision = Math.max(this.#revision, Number(revision));
+    this.#hasNewCounters = true;
   }
 
   /**
@@ -236,6 +245,7 @@ export class Store {
     }
     if (revision > this.revision) return refused({ reason: "future", revision: this.revision });
     this.#compaction.begin(Number(revision), keepsTombstones);
+    this.#hasNewCounters = true;
     this.#hash.mixPosition(this.#compaction.through, -1);
     return { type: "compact", revision };
   }
@@ -358,6 +368,7 @@ export class Store {
       ...this.#compaction.meta,
     });
     this.overlay.set("meta", HISTORY_META_KEY, meta);
+    this.#hasNewCounters = false;
     return this.overlay.freeze();
   }
 
