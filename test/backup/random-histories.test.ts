@@ -6,6 +6,7 @@ import { Applier } from "@rstore/replica/internal/apply/applier";
 import { Metrics } from "@rstore/replica/internal/metrics";
 import type { Store } from "@rstore/replica/internal/mvcc/store";
 import { decodeConfiguration } from "@rstore/replica/internal/raft/confchange/codec";
+import { recover } from "@rstore/replica/internal/restore/recover";
 import { restore } from "@rstore/replica/internal/restore/restore";
 import { createBackupApi } from "@rstore/replica/internal/rpc/backup-service";
 import { createClientServer } from "@rstore/replica/internal/rpc/client-server";
@@ -37,6 +38,9 @@ const NOTED_EVERY_MS = 10_000;
 const failed = (error: Error): never => {
   throw error;
 };
+
+const configOf = (dataDir: string) =>
+  ({ dataDir, name: "a", peerAdvertise: "http://a:1", clientAdvertise: "http://a:2" }) as ReplicaConfig;
 
 /** State that takes no revision. */
 function unrevisedOf({ access, leases }: Pick<StateReads, "access" | "leases">) {
@@ -143,13 +147,18 @@ class BackedUp {
     else if ("time" in goal) this.#expectTime(revision, goal.time, said);
     else expect(revision).toBe(this.made.at(-1)!.revision);
 
-    const config = { dataDir, name: "a", peerAdvertise: "http://a:1", clientAdvertise: "http://a:2" };
     const raised = BigInt(source.newest) + RAISED_BY;
     const chunks = (async function* () {
       for await (const frame of framesOf(source.parts, raised)) yield* frame;
     })();
-    await restore(config as ReplicaConfig, chunks, failed);
-    return this.#compare(dataDir, { revision, raised, ...("time" in goal && { timeMs: goal.time }) });
+    await restore(configOf(dataDir), chunks, failed);
+    const wanted = { revision, ...("time" in goal && { timeMs: goal.time }) };
+    if (random.chance(0.7)) return this.#compare(dataDir, { ...wanted, raised });
+
+    // A recovery from the restored disk changes nothing but the revision.
+    const recovered = `${dataDir}-recovered`;
+    await recover(configOf(recovered), { from: dataDir, raiseRevision: String(RAISED_BY) }, failed);
+    return this.#compare(recovered, { ...wanted, raised: raised + RAISED_BY });
   }
 
   /** No change after the time is there, and it is said if one is missing that came more than some seconds before it. */
