@@ -2,9 +2,10 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { create, toBinary } from "@bufbuild/protobuf";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
-import { Maintenance } from "@rstore/proto/etcd/rpc";
+import { AlarmMemberSchema, AlarmType, Maintenance } from "@rstore/proto/etcd/rpc";
 import { announced } from "@rstore/proto/testing/skips";
 import { type Bucket, layOutFile, writeFile } from "@rstore/replica/internal/etcd/snapshot/bbolt-file";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -101,6 +102,16 @@ it.skipIf(announced(missing))(
   },
 );
 
+/** Writes a snapshot with these buckets. Returns the arguments that restore it. */
+async function restoreCommandFor(buckets: readonly Bucket[]): Promise<string[]> {
+  const proceed = async (): Promise<void> => {};
+  const database = await buffer(writeFile(buckets, await layOutFile(buckets, proceed), proceed));
+  const { directory } = await clusterForTest(0);
+  const file = join(directory, "snapshot.db");
+  writeFileSync(file, Buffer.concat([database, createHash("sha256").update(database).digest()]));
+  return ["restore", file, "--data-dir", join(directory, "r1")];
+}
+
 it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is restored at its revision", async () => {
   const value = Buffer.from("000000000000000c5f0000000000000000", "hex");
   const compaction = { key: Buffer.from("finishedCompactRev"), value, valueBytes: value.length };
@@ -108,11 +119,17 @@ it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is re
     { name: "key", entries: () => [] },
     { name: "meta", entries: () => [[compaction]] },
   ];
-  const proceed = async (): Promise<void> => {};
-  const database = await buffer(writeFile(buckets, await layOutFile(buckets, proceed), proceed));
-  const { directory } = await clusterForTest(0);
-  const file = join(directory, "snapshot.db");
-  writeFileSync(file, Buffer.concat([database, createHash("sha256").update(database).digest()]));
-  const restore = ["restore", file, "--data-dir", join(directory, "r1")];
+  const restore = await restoreCommandFor(buckets);
   expect(await rstoreJson(undefined, restore)).toMatchObject({ from: { revision: 12 } });
+});
+
+it.each([
+  ["warns of the alarm CORRUPT", AlarmType.CORRUPT, true],
+  ["ignores the alarm NOSPACE", AlarmType.NOSPACE, false],
+])("the restore of a snapshot %s", async (_, alarm, isWarned) => {
+  const key = toBinary(AlarmMemberSchema, create(AlarmMemberSchema, { memberID: 7n, alarm }));
+  const entry = { key, value: new Uint8Array(0), valueBytes: 0 };
+  const restore = await restoreCommandFor([{ name: "alarm", entries: () => [[entry]] }]);
+  const { code, stderr } = await rstore(undefined, restore);
+  expect([code, stderr.includes("had the alarm CORRUPT")]).toEqual([0, isWarned]);
 });

@@ -7,6 +7,7 @@ import { Event_EventType, type EventSchema, type KeyValueSchema } from "@rstore/
 import {
   KV,
   Lease,
+  Maintenance,
   type RangeRequest,
   Watch,
   type WatchRequest,
@@ -28,6 +29,8 @@ export class FakeEtcd {
   onRange: (request: RangeRequest) => unknown = () => {};
   /** Runs before a watch is created. */
   onWatch: () => unknown = () => {};
+  /** Returns the errors in the status of the member, such as its alarms. */
+  statusErrors: () => string[] = () => [];
   /** Like etcd 3.5.7, answers a progress request before it sends the events. */
   isEarly = false;
 
@@ -38,6 +41,7 @@ export class FakeEtcd {
         router.service(Lease, {
           leaseTimeToLive: ({ ID }) => ({ ID, TTL: this.leases.has(ID) ? 60n : -1n, grantedTTL: 60n }),
         });
+        router.service(Maintenance, { status: () => ({ errors: this.statusErrors() }) });
         router.service(Watch, { watch: (requests) => this.#watch(requests) });
       },
     });

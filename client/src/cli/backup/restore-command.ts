@@ -109,6 +109,11 @@ async function openEtcd(
     );
   }
   if (snapshot.hasUsers) context.progress("the users and roles of the etcd are not taken over");
+  if (snapshot.hasCorruptAlarm) {
+    context.progress(
+      'warning: the etcd had the alarm CORRUPT: its members had different data, and this snapshot may be of a damaged one. Use a snapshot of a member that has the hash of the majority in "etcdctl endpoint hashkv --cluster", or one from before the damage',
+    );
+  }
   const { revision } = snapshot;
   return { ...snapshot, newest: revision, of: "an etcd", clusterId: undefined };
 }

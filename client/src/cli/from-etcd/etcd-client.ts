@@ -2,7 +2,15 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { type Client, Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
-import { Auth, KV, Lease, Watch, type WatchRequestSchema, type WatchResponse } from "@rstore/proto/etcd/rpc";
+import {
+  Auth,
+  KV,
+  Lease,
+  Maintenance,
+  Watch,
+  type WatchRequestSchema,
+  type WatchResponse,
+} from "@rstore/proto/etcd/rpc";
 import { connectionFailure } from "../../connection-failure.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -140,6 +148,19 @@ export class EtcdClient {
         await this.#recover(error, member, endMs, attempt < this.#members.length);
       }
     }
+  }
+
+  /**
+   * Whether etcd has found that its members have different data. Returns false if the status can't be read, because some
+   * versions of etcd show it only to root.
+   */
+  async hasCorruptAlarm(): Promise<boolean> {
+    const maintenance = createClient(Maintenance, this.#member.transport);
+    const timeoutMs = Math.min(this.#options.timeoutMs, attemptMaxMs);
+    return attemptAt(this.#member, timeoutMs, (options) => maintenance.status({}, options)).then(
+      ({ errors }) => errors.some((error) => /alarm:\s*CORRUPT/.test(error)),
+      () => false,
+    );
   }
 
   /** Returns a function that tells whether large responses have been arriving at any endpoint since its last call. */

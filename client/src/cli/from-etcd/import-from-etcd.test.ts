@@ -64,6 +64,38 @@ describe("keys with a lease in rstore", () => {
   });
 });
 
+describe("the alarm CORRUPT of etcd", () => {
+  const alarm = "memberID:8268009370083299031 alarm:CORRUPT ";
+  const warnings = (stderr: string) => stderr.match(/has the alarm CORRUPT.*endpoint hashkv/g)?.length ?? 0;
+  beforeEach(() => from.put("a", "1"));
+
+  test.each([[[]], [["--dry-run"]]])("is reported once with the flags %j", async (flags) => {
+    from.statusErrors = () => [alarm];
+    const { code, stderr } = await run(...flags);
+    expect([code, warnings(stderr)]).toEqual([0, 1]);
+  });
+
+  test("is reported if it begins during the import", async () => {
+    from.onRange = ({ revision }) => {
+      if (revision !== 0n) from.statusErrors = () => [alarm];
+    };
+    expect(warnings((await run()).stderr)).toBe(1);
+  });
+
+  test("is not confused with the alarm NOSPACE", async () => {
+    from.statusErrors = () => ["memberID:1 alarm:NOSPACE "];
+    expect(warnings((await run()).stderr)).toBe(0);
+  });
+
+  test("is not needed for an import by a user who may not read the status", async () => {
+    from.statusErrors = () => {
+      throw new ConnectError("etcdserver: permission denied", Code.PermissionDenied);
+    };
+    expect(await run()).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "1" });
+  });
+});
+
 describe("a repeated import", () => {
   beforeEach(async () => {
     for (const key of ["a", "b", "c"]) from.put(key, "old");

@@ -32,6 +32,8 @@ const patienceMs = 60_000;
 const passesMax = 10;
 const stoppedAdvice =
   "the import has stopped, and the keys that it has written stay in rstore. Fix the error below. Then, if no program writes to rstore yet, run the import again with --overwrite. It writes only what differs";
+const corruptWarning =
+  'warning: etcd has the alarm CORRUPT: its members have different data, and the import copies and compares the data of the member that answers. Run "etcdctl endpoint hashkv --cluster", and import only from the members that have the hash of the majority';
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -99,6 +101,7 @@ class EtcdImport {
   #until: bigint | undefined;
   /** A signal has declared that the programs of etcd are stopped. */
   #isSignalled = false;
+  #hasWarnedOfCorruption = false;
   /** Error of a background task. */
   #failure: unknown;
 
@@ -120,6 +123,7 @@ class EtcdImport {
 
   async #import(): Promise<void> {
     const { context, options, range, leases } = this.#parts;
+    await this.#maybeWarnOfCorruption();
     const keys = await this.#atRevision((revision) => this.#check(revision));
     if (keys === 0) {
       const which =
@@ -139,13 +143,23 @@ class EtcdImport {
       this.#failure = error;
     });
     try {
-      await this.#tellEnd(await this.#write());
+      const revision = await this.#write();
+      await this.#maybeWarnOfCorruption();
+      await this.#tellEnd(revision);
     } finally {
       ending.abort();
       // A renewal would wait another minute for an etcd that does not answer.
       range.client.close();
       await tending;
     }
+  }
+
+  /** This is not a refusal, because the alarm is also set at the intact members, and their data must be able to move. */
+  async #maybeWarnOfCorruption(): Promise<void> {
+    const { context, range } = this.#parts;
+    if (this.#hasWarnedOfCorruption || !(await range.client.hasCorruptAlarm())) return;
+    this.#hasWarnedOfCorruption = true;
+    context.progress(corruptWarning);
   }
 
   /** All steps that may leave keys in rstore. Resolves to the revision of etcd that rstore has. */

@@ -6,6 +6,7 @@ import { ChangePacker, encodeContent } from "@rstore/proto/backup/changes";
 import { FieldReader } from "@rstore/proto/backup/numbers";
 import { type BackupLease, encodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
 import { KeyValueSchema } from "@rstore/proto/etcd/kv";
+import { AlarmMemberSchema, AlarmType } from "@rstore/proto/etcd/rpc";
 import { BackupError } from "../backup-error.ts";
 import type { RestorePart } from "../restore-backup.ts";
 import { BboltFile } from "./bbolt-file.ts";
@@ -26,6 +27,8 @@ export interface EtcdSnapshot {
   readonly revision: number;
   /** Whether the etcd had users, which are not taken over. */
   readonly hasUsers: boolean;
+  /** Whether the etcd had found that its members have different data. */
+  readonly hasCorruptAlarm: boolean;
   readonly parts: AsyncIterable<RestorePart>;
   close(): Promise<void>;
 }
@@ -37,6 +40,7 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
   const database = await BboltFile.open(path);
   let revision = 1;
   let hasUsers = false;
+  let hasCorruptAlarm = false;
   try {
     // Keys are in the order of revisions, but a file can only be read forwards.
     for await (const { key } of database.entries("key")) revision = Number(key.readBigUInt64BE());
@@ -46,11 +50,14 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
         revision = Math.max(revision, Number(value.readBigUInt64BE()));
     }
     for await (const _ of database.entries("authUsers")) hasUsers = true;
+    for await (const { key } of database.entries("alarm")) {
+      hasCorruptAlarm ||= fromBinary(AlarmMemberSchema, key).alarm === AlarmType.CORRUPT;
+    }
   } catch (error) {
     await database.close();
     throw error;
   }
-  return { revision, hasUsers, parts: partsOf(database), close: () => database.close() };
+  return { revision, hasUsers, hasCorruptAlarm, parts: partsOf(database), close: () => database.close() };
 }
 
 async function isDatabase(path: string): Promise<boolean> {
