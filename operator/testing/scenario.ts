@@ -40,6 +40,8 @@ export interface Scenario {
 /** `says`: `member a`, `full a`, `no-room a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `foreign x`, `silent 30`, `damaged`. */
 export interface SlotScenario {
   readonly says?: string;
+  /** The voters to which the member has no connection. */
+  readonly disconnected?: string;
   readonly kept?: boolean;
   /** `none`, `deleting`, `lost`, `unbound`, or a uid. A `local` one can't be attached elsewhere. */
   readonly claim?: string;
@@ -169,7 +171,8 @@ interface Defaults {
 }
 
 function slotFrom(slot: SlotScenario, index: number, defaults: Defaults): Slot {
-  const report = reportFrom(slot.says ?? "silent 1", defaults.nowSeconds);
+  const links = slot.disconnected === undefined ? {} : { disconnectedVoters: words(slot.disconnected) };
+  const report = { ...reportFrom(slot.says ?? "silent 1", defaults.nowSeconds), ...links };
   const claim = claimFrom(slot, index, defaults.nowSeconds);
   const { made } = slot;
   const madeAt = made === undefined ? {} : { madeAt: (defaults.nowSeconds - made) * 1_000 };

@@ -87,6 +87,11 @@ describe("the report of a replica", () => {
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],
     [
+      "that has no connection to another voter",
+      { header, disconnectedVoters: [11n] },
+      { leaderless: false, refused: false, disconnectedVoters: ["000000000000000b"] },
+    ],
+    [
       "whose peers refuse its disk (B2)",
       { header: { leaderId: 0n }, diskRefused: true },
       { leaderless: true, refused: true },

@@ -59,7 +59,9 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const full = fullnessOf(status);
   const logEnd = logEndOf(status);
   const answer = { kind: "member", memberId, clusterId, incarnation, leaderless, refused } as const;
-  return { answer: { ...answer, ...(full && { full }), ...(logEnd && { logEnd }) }, status };
+  const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
+  const links = disconnectedVoters.length > 0 && { disconnectedVoters };
+  return { answer: { ...answer, ...(full && { full }), ...(logEnd && { logEnd }), ...links }, status };
 }
 
 /** Only without a leader is it sure that the log does not grow. */

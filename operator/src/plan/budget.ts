@@ -1,4 +1,5 @@
 import type { MemberId } from "../api/v1alpha1/types.ts";
+import { lossesWithSuccessor } from "./missing-links.ts";
 import type { Budget, Replica } from "./observation.ts";
 import type { Proposal } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
@@ -13,6 +14,9 @@ import { reportedId, type View } from "./view.ts";
  *
  * The number rises before a change. It falls only when one configuration is in force, there are no learners to promote,
  * and no latched change may still arrive.
+ *
+ * Missing connections between voters raise the number, too, because a budget can't protect the leader alone. The operator's own
+ * restarts are exempt: they spare a leader without a successor, and the new template may bring the connections back.
  * @param wanted number of voters to prepare for; undefined if the next step is an eviction, which a larger budget would
  * refuse
  */
@@ -25,10 +29,12 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
     voters === undefined ? [] : [voters],
   );
   const all = [...new Set([now, ...targets].flat())];
+  const isRestart = (status.change ?? proposal?.latch)?.kind === "Restart";
   // No eviction in a joint configuration: members don't report whether an incoming voter is an outgoing one, too.
   const mayGo = configuration.joint
     ? 0
     : Math.min(
+        isRestart ? Number.POSITIVE_INFINITY : lossesWithSuccessor(view),
         ...[now.length, wanted ?? now.length, ...targets.map(({ length }) => length)].map((voters) =>
           bearable(view, voters),
         ),

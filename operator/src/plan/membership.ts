@@ -1,4 +1,5 @@
 import type { MemberId } from "../api/v1alpha1/types.ts";
+import { liveUnder } from "./missing-links.ts";
 import type { ConfiguredMember, Handover, Slot } from "./observation.ts";
 import { type Outcome, type Proposal, progress } from "./outcome.ts";
 import { canChange, canLose } from "./quorum-guard.ts";
@@ -127,23 +128,35 @@ export function changeMembership(
 
 /**
  * Proposes one joint change to these voters. A leader that leaves hands over first. undefined: the present or the new
- * voters have no live majority.
+ * voters have no live majority, now or under any leader that could follow.
  */
 export function proposeVoters(view: View, voters: readonly MemberId[], reason: string): Proposal | undefined {
   const current = view.voters.map(({ id }) => id);
   if (!canChange(current, voters, view.live)) return undefined;
   const leader = view.configuration?.leader;
   const isLeaving = leader !== undefined && current.includes(leader) && !voters.includes(leader);
+  const successors = voters.filter(
+    (id) => view.live.has(id) && canChange(current, voters, liveUnder(view, id)),
+  );
+  if (isLeaving && successors.length === 0) return undefined;
   if (isLeaving && !isHandoverGivenUp(view)) {
     return moveLeadership(
       view,
-      voters.filter((id) => current.includes(id)),
+      successors.filter((id) => current.includes(id)),
       `the leader has to hand over first: ${reason}`,
     );
   }
   const learners = view.learners.map(({ id }) => id).filter((id) => !voters.includes(id));
   const step: Step = changeMembership(view, voters, learners, reason);
   return { latch: { kind: "ChangeMembership", reason, voters }, steps: [step] };
+}
+
+/** The followers that have connections to a majority of the voters while the process of the leader is down. */
+export function successorsOf(view: View, leader: MemberId): readonly MemberId[] {
+  const voters = view.voters.map(({ id }) => id);
+  return voters.filter(
+    (id) => id !== leader && view.live.has(id) && canLose(voters, liveUnder(view, id), leader),
+  );
 }
 
 /** Older attempts to move leadership are not counted. */
@@ -166,8 +179,8 @@ export function isHandoverGivenUp(view: View): boolean {
 }
 
 /**
- * Hands leadership to one of these voters that is alive. The order of preference: fewest attempts, answers the
- * operator, `preferred`, lowest slot.
+ * Hands leadership to one of these voters that is alive. The order of preference: fewest attempts, has connections to all
+ * live voters, answers the operator, `preferred`, lowest slot.
  */
 export function moveLeadership(
   view: View,
@@ -180,7 +193,14 @@ export function moveLeadership(
     const slot = view.slotOf(id);
     const isHeard = reportedId(view.slot(slot ?? -1)) === id;
     const tries = tried.filter(({ to }) => to === id).length;
-    return tries * 1_000 + (isHeard ? 0 : 200) + (preferred(slot) ? 0 : 100) + (slot ?? 99);
+    const isConnected = liveUnder(view, id).size === view.live.size;
+    return (
+      tries * 1_000 +
+      (isConnected ? 0 : 400) +
+      (isHeard ? 0 : 200) +
+      (preferred(slot) ? 0 : 100) +
+      (slot ?? 99)
+    );
   };
   const to = candidates
     .filter((id) => view.live.has(id) && id !== view.configuration?.leader)

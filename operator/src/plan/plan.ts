@@ -12,6 +12,7 @@ import {
   isHandoverGivenUp,
   planLearners,
 } from "./membership.ts";
+import { findMissingLinks } from "./missing-links.ts";
 import type { PlanInput } from "./observation.ts";
 import {
   findingOf,
@@ -59,7 +60,7 @@ const BUSY_SECONDS = 2;
 /** The next safe steps from the observed state to the wanted one. Pure: time is an argument. */
 export function plan(input: PlanInput): Plan {
   const view = viewFromInput(input);
-  const outcome = planAll(view);
+  const outcome = mergeOutcomes([planAll(view), input.deleting ? {} : findMissingLinks(view)]);
   const standing = input.deleting
     ? []
     : [...findFullStore(view), ...findUnreportedNodes(view), ...(input.findings ?? [])];

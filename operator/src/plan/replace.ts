@@ -13,8 +13,10 @@ import {
   moveLeadership,
   newcomerAt,
   proposeVoters,
+  successorsOf,
   wantedSlots,
 } from "./membership.ts";
+import { describeNoSuccessor } from "./missing-links.ts";
 import type { ConfiguredMember, Slot } from "./observation.ts";
 import { type Finding, mergeOutcomes, type Outcome, trouble } from "./outcome.ts";
 import { canLose, hasMajorityOfSize } from "./quorum-guard.ts";
@@ -120,11 +122,16 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   if (replica === undefined || replica.deleting) return {};
   const problem = `the volume of slot ${slot.index} was deleted while in use`;
   const warning = `${problem}, and its data is lost when its pod ends`;
-  const voters = view.voters.map(({ id }) => id);
   if (!canSpare(view, voter.id)) {
     return {
       findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${explainNoSpare(view)}`)],
     };
+  }
+  const isLeader = view.configuration?.leader === voter.id;
+  const successors = successorsOf(view, voter.id);
+  if (isLeader && successors.length === 0) {
+    const message = `${warning}. Don't delete this pod until ${describeNoSuccessor(view)}`;
+    return { findings: [trouble("QuorumAtRisk", message)] };
   }
   // Without a claim there is no volume that waiting could save.
   if (slot.claim !== undefined && !hasLastingCopy(view)) return { findings: [noLastingCopy(view)] };
@@ -139,8 +146,11 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
     return { findings: [trouble("Replacing", message)] };
   }
   const reason = `${problem}: restart on a new volume`;
-  if (view.configuration?.leader === voter.id && !isHandoverGivenUp(view)) {
-    return proposeOrExplain(moveLeadership(view, voters, `another member has to lead: ${reason}`), reason);
+  if (isLeader && !isHandoverGivenUp(view)) {
+    return proposeOrExplain(
+      moveLeadership(view, successors, `another member has to lead: ${reason}`),
+      reason,
+    );
   }
   const { uid } = replica;
   const how = howToEnd(replica);

@@ -1,6 +1,14 @@
 import type { MemberId } from "../api/v1alpha1/types.ts";
 import { howToEnd } from "./budget.ts";
-import { type Goal, isHandoverGivenUp, isLastOfMajority, moveLeadership, wantedSlots } from "./membership.ts";
+import {
+  type Goal,
+  isHandoverGivenUp,
+  isLastOfMajority,
+  moveLeadership,
+  successorsOf,
+  wantedSlots,
+} from "./membership.ts";
+import { describeNoSuccessor, lastingLinks } from "./missing-links.ts";
 import type { PlanInput, Replica, Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
 import { canLose } from "./quorum-guard.ts";
@@ -120,8 +128,13 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("RollingWaits", message)] };
   }
   const steps = maybeSetTemplate(view, "a rolling change begins");
+  const proposal = proposeNext(goal, due);
+  if (proposal === undefined && due.length > 0 && lastingLinks(view).length > 0) {
+    const message = `the rolling change waits until ${describeNoSuccessor(view)}`;
+    return { steps, findings: [progress("RollingWaits", message)] };
+  }
   const message = `processes are being replaced one at a time; left: slots ${due.join(", ") || "none"}`;
-  return { steps, proposal: proposeNext(goal, due), findings: [progress("Rolling", message)] };
+  return { steps, proposal, findings: [progress("Rolling", message)] };
 }
 
 function describeAwaited(view: View, weak: readonly number[]): string {
@@ -223,13 +236,15 @@ function proposeNext(goal: Goal, due: readonly number[]): Outcome["proposal"] {
   const voters = view.voters.map(({ id }) => id);
   const voter = view.voterAt(index)!;
   const replica = view.slot(index)!.replica!;
-  if (voter.id === leader && voters.length > 1 && !isHandoverGivenUp(view)) {
-    const isDone = (slot: number | undefined): boolean => slot !== undefined && !due.includes(slot);
-    return moveLeadership(view, voters, "the process of the leader has to be replaced", isDone);
-  }
   // One or two members can't be replaced without an interruption, and the budget would refuse it. The edit of the spec
   // asks for it.
   const isSmall = voters.length <= 2;
+  const successors = isSmall ? voters : successorsOf(view, leader);
+  if (voter.id === leader && successors.length === 0) return undefined;
+  if (voter.id === leader && voters.length > 1 && !isHandoverGivenUp(view)) {
+    const isDone = (slot: number | undefined): boolean => slot !== undefined && !due.includes(slot);
+    return moveLeadership(view, successors, "the process of the leader has to be replaced", isDone);
+  }
   if (!isSmall && !canLose(voters, view.live, voter.id)) return undefined;
   const isOther = replica.templateHash !== view.input.template.wanted;
   const why = isOther ? "has an old template" : "is older than the requested restart";

@@ -7,6 +7,7 @@ import {
   proposeVoters,
   slotsWithoutVoter,
 } from "./membership.ts";
+import { describeNoSuccessor, missingLinks } from "./missing-links.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
 import { counted, isDiskGoing, type View } from "./view.ts";
@@ -32,13 +33,17 @@ export function planScaleIn(goal: Goal): Outcome {
   if (proposal !== undefined) {
     return { proposal, findings: [progress("ScalingIn", reason)] };
   }
+  const waits = `the scale-in to ${counted(goal.wanted, "replica")} waits until`;
+  const isLeaderLeaving = victims.some((id) => id === view.configuration?.leader);
+  if (isSafe && isLeaderLeaving && missingLinks(view).length > 0) {
+    return { findings: [trouble("ScaleInWaits", `${waits} ${describeNoSuccessor(view)}`)] };
+  }
   const dead = rest.filter((id) => !view.live.has(id));
   const cause =
     withoutVolume.length > 0
       ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
       : `enough of the remaining members are alive and caught up (missing: ${describeMembers(view, dead) || "new members"})`;
-  const message = `the scale-in to ${counted(goal.wanted, "replica")} waits until ${cause}`;
-  return { findings: [trouble("ScaleInWaits", message)] };
+  return { findings: [trouble("ScaleInWaits", `${waits} ${cause}`)] };
 }
 
 function runsOnDeletedVolume(view: View, id: MemberId): boolean {

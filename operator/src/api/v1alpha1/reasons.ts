@@ -82,7 +82,7 @@ const progressing = {
   },
   RollingWaits: {
     meaning:
-      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. If no leader is known, it goes on after five minutes.",
+      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. The pod of the leader also waits until another voter has the connections to lead. If no leader is known, it goes on after five minutes.",
     action:
       "Find out why the slots are not ready. If the new template can't start, correct it or set it back.",
   },
@@ -154,6 +154,12 @@ const degraded = {
       "This usually passes, for example after a restart. Otherwise look at the named pods. If the message names an injected container or a readiness gate, the replica itself is ready: repair that container, or the controller that sets the gate.",
   },
   MembersMissing: { meaning: "There are fewer voters than there were. New ones are being added." },
+  MembersDisconnected: {
+    meaning:
+      "Two voters have no connection to each other, although the leader hears from both. The store serves, but may elect no leader if a member stops. Drains, and steps that end or remove the leader, wait if no other voter could lead.",
+    action:
+      "Don't delete the pod of the leader. Find the cause: [RstoreMembersDisconnected](../runbooks/replicas.md#rstoremembersdisconnected). To move a follower off a faulty node, cordon the node and delete the follower's pod.",
+  },
   MemberUnreachable: {
     meaning: "A replica does not answer the operator.",
     action:
@@ -305,13 +311,13 @@ const degraded = {
   },
   QuorumAtRisk: {
     meaning:
-      "A step waits because too few of the other members are alive and caught up, or because their volumes were deleted. The message names it.",
+      "A step waits because too few of the other members are alive and caught up, because they have no connections to each other, or because their volumes were deleted. The message names it.",
     action:
       "Bring the other members back first. If a volume was deleted under a store of one or two, its pod is not restarted, since the data would go with it. Raise `spec.replicas` to three: the new members receive the data first. If the volumes of all live voters were deleted, set the size that the message names.",
   },
   ScaleInWaits: {
     meaning:
-      "The store can't shrink yet, because too few of the members that would stay are alive. A scale-in to one or two also waits while one of them runs on a claim that was deleted.",
+      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim that was deleted.",
     action: "Wait until they are back or replaced, or raise `spec.replicas` again.",
   },
   ScaleOutGivenUp: {
