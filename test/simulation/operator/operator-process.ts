@@ -219,6 +219,7 @@ export class OperatorProcess {
       incarnation,
       leaderless: isLeaderless,
       refused,
+      disconnectedVoters: (status?.disconnectedVoters ?? []).map(idText),
     } as const;
     return isOut ? { ...member, leaderlessSince: this.#lastsSince(key, "leaderless", now) } : member;
   }
