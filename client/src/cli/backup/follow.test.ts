@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { ChangePacker, encodeContent } from "@rstore/proto/backup/changes";
-import { sectionKinds } from "@rstore/proto/backup/sections";
+import { encodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { clientOf, ends, replica } from "../../testing/client-harness.ts";
@@ -13,10 +13,12 @@ import type { BackupTarget } from "./targets/target.types.ts";
 
 const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 20_000 });
 
-/** A store whose keys and users change when a test says so. */
+/** A store whose keys, users and leases change when a test says so. */
 class Source {
   revision = 10;
   users = "alice";
+  leases = [{ id: 1n, ttlMs: 600_000 }];
+  reads = 0;
   /** Full copies wait for this. */
   copies: Promise<void> = Promise.resolve();
   copiesBegun = 0;
@@ -31,6 +33,10 @@ class Source {
     yield message({ part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now()) } } });
     const users = { kind: sectionKinds.access, data: Buffer.from(this.users) };
     yield message({ part: { case: "section", value: users } });
+    // The remaining time differs in each answer, as in a real store.
+    const remainingMs = ++this.reads;
+    const data = encodeLeases(this.leases.map((lease) => ({ ...lease, remainingMs })));
+    yield message({ part: { case: "section", value: { kind: sectionKinds.leases, data } } });
     if (afterRevision === 0n) {
       this.copiesBegun++;
       await this.copies;
@@ -169,6 +175,25 @@ it("an increment is written when only users have changed, and nothing without ch
   await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10"]));
   source.revision = 11;
   await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10", "10-11"]));
+});
+
+it.each([
+  [
+    "granted",
+    [
+      { id: 1n, ttlMs: 600_000 },
+      { id: 2n, ttlMs: 600_000 },
+    ],
+  ],
+  ["revoked", []],
+  ["granted again with another TTL", [{ id: 1n, ttlMs: 5_000 }]],
+])("an increment is written when a lease without keys was %s, but not for a renewal", async (_, leases) => {
+  const source = new Source();
+  const { target } = await follow(source, 3_600_000);
+  await eventually(() => expect(source.reads).toBeGreaterThan(5));
+  expect(target.names).toEqual(["0-10", "10-10"]);
+  source.leases = leases;
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10"]));
 });
 
 it("a full copy follows when the last backup is gone, because increments would lead to nothing", async () => {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { setTimeout as wait } from "node:timers/promises";
-import { OPTIONAL_KINDS_FROM, sectionKinds } from "@rstore/proto/backup/sections";
+import { decodeLeases, encodeLeases, OPTIONAL_KINDS_FROM, sectionKinds } from "@rstore/proto/backup/sections";
 import type { Client } from "../../client.ts";
 import type { BackupPart } from "../../read-backup.ts";
 import { timerMaxMs } from "../../timer-max.ts";
@@ -58,7 +58,7 @@ export class Follower {
   #copying: Promise<void> | undefined;
   /** Whether a backup before the last one is missing. The next full copy resets this. */
   #hasGap = false;
-  /** The hash of the last increment's sections, such as users and roles. It omits keys and leases. */
+  /** The hash of the last increment's sections, such as users, roles and leases. It omits keys. */
   #digest = "";
   /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
   readonly #reportedMs = new Map<string, number>();
@@ -278,7 +278,7 @@ async function waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
   } while (!signal.aborted && performance.now() < dueMs);
 }
 
-/** Passes on nothing if `isNeeded` returns false for the digest of the state without keys and leases. */
+/** Passes on nothing if `isNeeded` returns false for the digest of the state without keys. */
 async function* unlessQuiet(
   parts: AsyncIterable<BackupPart>,
   isNeeded: (digest: string, hasChanges: boolean) => boolean,
@@ -299,13 +299,17 @@ async function* unlessQuiet(
   }
 }
 
-/** Leases differ all the time, because they are renewed. */
+/** The remaining time of a lease is left out: it changes all the time, and a restore does not use it. */
 function digestOf(parts: readonly BackupPart[]): string {
   const hash = createHash("sha256");
   for (const part of parts) {
     if (part.case !== "section") continue;
     const { kind, data } = part.value;
-    if (kind !== sectionKinds.leases && kind < OPTIONAL_KINDS_FROM) hash.update(data);
+    if (kind === sectionKinds.leases) {
+      hash.update(encodeLeases(decodeLeases(data).map(({ id, ttlMs }) => ({ id, ttlMs, remainingMs: 0 }))));
+    } else if (kind < OPTIONAL_KINDS_FROM) {
+      hash.update(data);
+    }
   }
   return hash.digest("hex");
 }
