@@ -19,6 +19,15 @@ const parts = {
     const key = Buffer.from("k");
     return restored.add({ revision: 2, sub: 0, version: 1, createRevision: 2, key, value: key, lease: 0n });
   },
+  /** Adds keys until one of them fills a batch, so that no change is left for the next one. */
+  async batch(restored: RestoredDirectory) {
+    const value = Buffer.alloc(900_000);
+    for (let revision = 2; ; revision++) {
+      const life = { version: 1, createRevision: revision, lease: 0n };
+      const flushed = restored.add({ ...life, revision, sub: 0, key: Buffer.from(`k${revision}`), value });
+      if (flushed !== undefined) return flushed;
+    }
+  },
   lease: (restored: RestoredDirectory) => restored.addLease({ id: 1n, ttlMs: 1000, remainingMs: 1000 }),
   users(restored: RestoredDirectory) {
     const users = [{ name: "a", sinceRevision: 1, password: "", roles: [] }];
@@ -30,6 +39,7 @@ const parts = {
 test.for<{ order: (keyof typeof parts)[] }>([
   { order: [] },
   { order: ["users"] },
+  { order: ["batch"] },
   { order: ["key", "lease", "users"] },
   { order: ["users", "lease", "key"] },
 ])("the raised revision is on disk after a restore of $order", async ({ order }) => {
