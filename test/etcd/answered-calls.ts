@@ -11,7 +11,10 @@ const membersAnswer = "`Unimplemented`: the operator or `rstore member` changes 
 /** The answers of calls that differ from those of etcd. */
 const answers = new Map<DescMethod, string>([
   [Watch.method.watch, "as in etcd, from the state of the answering member"],
-  [Lease.method.leaseGrant, "as in etcd, but a lease keeps its remaining time when the leader changes"],
+  [
+    Lease.method.leaseGrant,
+    "as in etcd, but a change of the leader does not restart the TTL. It adds up to 10 s and an election timeout",
+  ],
   [
     Lease.method.leaseTimeToLive,
     "as in etcd, but the member that is asked estimates the time. Just after members were paused or restarted, it can be wrong by up to 10 s",
