@@ -25,6 +25,8 @@ export class ClusterClock {
   #seenTerm = 0n;
   #seenAtMs = 0;
   #term = 0n;
+  /** The cluster time at which this member began to lead. */
+  #ledFromMs = 0;
 
   constructor(parts: ClusterClockParts) {
     this.#parts = parts;
@@ -41,6 +43,7 @@ export class ClusterClock {
     this.#term = term;
     const { clock, appliedMs, electionTimeoutMs } = this.#parts;
     this.#timeMs = appliedMs();
+    this.#ledFromMs = this.#timeMs;
     this.#readAtMs = clock.nowMs();
     this.#startsAtMs = this.#readAtMs + electionTimeoutMs;
   }
@@ -48,6 +51,17 @@ export class ClusterClock {
   /** Whether the time is stopped after an election. */
   get isHeld(): boolean {
     return this.#parts.clock.nowMs() < this.#startsAtMs;
+  }
+
+  /**
+   * The cluster time at which the leader should record the time next. Time that is not recorded is lost when the leader
+   * changes, so leases would never end under leaders that change more often than they record it. The interval therefore
+   * begins at one election timeout, and doubles up to `savedEveryMs`.
+   */
+  get saveAtMs(): number {
+    const { appliedMs, electionTimeoutMs, savedEveryMs } = this.#parts;
+    const savedMs = appliedMs();
+    return savedMs + Math.min(Math.max(savedMs - this.#ledFromMs, electionTimeoutMs), savedEveryMs);
   }
 
   /** Called in every turn of the loop. */

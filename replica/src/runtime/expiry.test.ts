@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { Due } from "../apply/due-times.ts";
 import type { WriteOperation } from "../apply/operation.ts";
@@ -22,7 +23,6 @@ function createExpiry() {
     isActive: () => state.isLeader,
     first: () => state.due[0],
     due: (byMs, limit) => state.due.filter(({ atMs }) => atMs <= byMs).slice(0, limit),
-    appliedMs: () => state.appliedMs,
     propose: (operations) =>
       new Promise((resolve, reject) => {
         proposed.push({ operations, end: (ok) => (ok ? resolve([]) : reject(new Error("not the leader"))) });
@@ -84,3 +84,28 @@ test("the time is recorded in the log periodically while there are leases", () =
   run(400);
   expect(proposed.map(({ operations }) => operations)).toEqual([[]]);
 });
+
+test.each([2500, 4000, 7000, 10_500])(
+  "a lease in an idle store ends although the leader changes every %i ms",
+  async (termMs) => {
+    const { state, proposed, time, run } = createExpiry();
+    const ttlMs = 30_000;
+    state.due = [{ atMs: ttlMs, kind: "lease", id: 1n }];
+    let applied = 0;
+    for (let term = 1n; state.nowMs < 4 * ttlMs; term++) {
+      time.leads(term);
+      for (let ledMs = 0; ledMs < termMs; ledMs += 100) {
+        run(100);
+        if (applied === proposed.length) continue;
+        state.appliedMs = time.nowMs();
+        proposed[applied++]!.end(true);
+        await setImmediate();
+      }
+    }
+    expect(proposed.flatMap(({ operations }) => operations)).toContainEqual({
+      type: "expire",
+      kind: "lease",
+      id: 1n,
+    });
+  },
+);

@@ -12,8 +12,6 @@ interface ExpiryParts {
   /** The lease or session that may end first. */
   readonly first: () => Due | undefined;
   readonly due: (byMs: number, limit: number) => readonly Due[];
-  /** The cluster time according to the applied entries. */
-  readonly appliedMs: () => number;
   readonly propose: (operations: readonly WriteOperation[], deadlineMs: number) => Promise<unknown>;
 }
 
@@ -31,15 +29,14 @@ export class Expiry {
 
   /** The time at which `tick` has work. */
   dueMs(nowMs: number): number {
-    const { isActive, first, time, limits, appliedMs } = this.#parts;
+    const { isActive, first, time, limits } = this.#parts;
     const next = isActive() && !this.#isProposing ? first() : undefined;
     if (next === undefined) return Number.POSITIVE_INFINITY;
-    const saveAtMs = appliedMs() + limits.clusterTimeSavedMs;
-    return nowMs + Math.max(limits.tickMs, Math.min(next.atMs, saveAtMs) - time.nowMs());
+    return nowMs + Math.max(limits.tickMs, Math.min(next.atMs, time.saveAtMs) - time.nowMs());
   }
 
   tick(nowMs: number): void {
-    const { isActive, first, due, time, limits, appliedMs } = this.#parts;
+    const { isActive, first, due, time, limits } = this.#parts;
     if (this.#isProposing || !isActive() || time.isHeld) return;
     const next = first();
     if (next === undefined) return;
@@ -50,7 +47,7 @@ export class Expiry {
         over.map(({ kind, id }) => ({ type: "expire", kind, id })),
         nowMs,
       );
-    } else if (timeMs - appliedMs() >= limits.clusterTimeSavedMs) {
+    } else if (timeMs >= time.saveAtMs) {
       // An entry without operations records the time, from which another leader continues.
       this.#propose([], nowMs);
     }

@@ -50,7 +50,6 @@ export class MemberJobs {
       isActive: () => member.isLeader && member.hasTransactions,
       first: () => machine.applier.operations.due.first,
       due: (byMs, limit) => machine.applier.operations.due.next(byMs, limit),
-      appliedMs: () => machine.applier.state.timeMs,
       propose,
     });
   }
