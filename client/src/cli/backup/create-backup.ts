@@ -14,6 +14,8 @@ import type { BackupSink, BackupTarget } from "./targets/target.types.ts";
 export interface CreateOptions extends WriterOptions {
   /** The backup that the new one continues; undefined for a full copy. */
   readonly after: Pick<BackupEntry, "clusterId" | "revision"> | undefined;
+  /** The newest backup of each cluster in the target, as far as the caller knows them. */
+  readonly earlier: readonly BackupEntry[];
   readonly serializable: boolean;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -33,14 +35,14 @@ const PATIENCE_MS = 60_000;
 
 /**
  * Writes the changes since the last backup of this cluster, or a full copy if there is none or some changes were
- * compacted. `earlier` may have backups of other clusters.
+ * compacted.
  */
 export async function createNext(
   client: Client,
   target: BackupTarget,
-  { earlier, ...options }: Omit<CreateOptions, "after"> & { readonly earlier: readonly BackupEntry[] },
+  options: Omit<CreateOptions, "after">,
 ): Promise<BackupEntry> {
-  for (const after of earlier) {
+  for (const after of options.earlier) {
     try {
       return await createBackup(client, target, { ...options, after });
     } catch (error) {
@@ -133,14 +135,15 @@ interface OpenBackup {
 async function openBackup(
   target: BackupTarget,
   { header, afterRevision, revision, timeMs, clusterVersion }: BackupBegin,
-  options: WriterOptions,
+  options: CreateOptions,
 ): Promise<OpenBackup> {
-  const entry = {
+  const read = {
     clusterId: idText(header?.clusterId ?? 0n),
     afterRevision: Number(afterRevision),
     revision: Number(revision),
     timeMs: Number(timeMs),
   };
+  const entry = { ...read, timeMs: orderedTime(read, options) };
   const sink = await target.create(entry);
   const { timeMs: _timeMs, ...content } = entry;
   const writer = new BackupWriter(
@@ -155,4 +158,23 @@ async function openBackup(
     throw error;
   }
   return { entry, sink, writer };
+}
+
+/**
+ * Backups of one revision can differ in users, roles and leases, and only their times tell which is newer. So the time of a new
+ * one must not be before that of an earlier one, even if a clock was wrong. Otherwise a restore could bring back a removed user.
+ */
+function orderedTime(
+  { clusterId, revision, timeMs }: OpenBackup["entry"],
+  { earlier, say }: CreateOptions,
+): number {
+  const last = earlier.find((entry) => entry.clusterId === clusterId && entry.revision === revision);
+  if (last === undefined || last.timeMs < timeMs) return timeMs;
+  if (last.timeMs > timeMs) {
+    const [lastTime, time] = [last.timeMs, timeMs].map((ms) => new Date(ms).toISOString());
+    say(
+      `the last backup has the time ${lastTime}, but the answering member has ${time}: check the clocks of the members. The new backup gets a time just after the last one`,
+    );
+  }
+  return last.timeMs + 1;
 }

@@ -25,6 +25,7 @@ import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
 import { wireError } from "../../testing/fake-replica.ts";
 import { BackupWriter } from "./format/backup-writer.ts";
+import { planRestore } from "./plan-restore.ts";
 import { entryFromName } from "./targets/backup-name.ts";
 
 async function* readBackup({ afterRevision }: ReadBackupRequest) {
@@ -65,6 +66,25 @@ test("after a change of the encryption key, the next backup is a full copy", asy
   expect(afterRevision).toBe(0);
   expect(stderr).toContain("is encrypted with another key: no increment can follow it");
   expect(await backUp("2")).toMatchObject({ afterRevision: 50, stderr: "" });
+});
+
+test("an increment of the same revision is the newest backup, although the last one came from a clock that was ahead", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-clocks-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { url } = await replica({ readBackup });
+  const backUpAt = async (time: string) => {
+    vi.setSystemTime(time);
+    return (await runCli(["--endpoints", url, "backup", "create", folder, "--incremental"])).stderr;
+  };
+  expect(await backUpAt("2026-05-04T11:00:00Z")).toBe("");
+  expect(await backUpAt("2026-05-04T10:00:00Z")).toContain("check the clocks of the members");
+  expect(await backUpAt("2026-05-04T10:05:00Z")).toContain("check the clocks of the members");
+  const entries = readdirSync(folder).map((name) => entryFromName(name, 1)!);
+  const times = planRestore(entries, folder).files.map(({ timeMs }) => new Date(timeMs).toISOString());
+  expect(times).toEqual(["2026-05-04T11:00:00.000Z", "2026-05-04T11:00:00.002Z"]);
+  expect(await backUpAt("2026-05-04T11:05:00Z")).toBe("");
 });
 
 describe("a full copy", () => {

@@ -61,7 +61,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
   }
   const releaseSignals = takeSignals(() => ending.abort(), ["SIGINT", "SIGTERM", "SIGHUP"]);
   const progress = new ByteProgress(io, "backing up");
-  const options: Omit<CreateOptions, "after"> = {
+  const options: Omit<CreateOptions, "after" | "earlier"> = {
     key: readEncryptionKey(io, flags.encryptionKeyFile),
     compression: flags.compression ?? defaultCompression,
     serializable: flags.serializable ?? false,

@@ -19,6 +19,8 @@ class Source {
   users = "alice";
   leases = [{ id: 1n, ttlMs: 600_000 }];
   reads = 0;
+  /** How far the clock of the answering member is ahead. */
+  aheadMs = 0;
   /** Full copies wait for this. */
   copies: Promise<void> = Promise.resolve();
   copiesBegun = 0;
@@ -30,7 +32,9 @@ class Source {
       create(ReadBackupResponseSchema, part);
     const { revision } = this;
     const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: BigInt(revision) };
-    yield message({ part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now()) } } });
+    yield message({
+      part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now() + this.aheadMs) } },
+    });
     const users = { kind: sectionKinds.access, data: Buffer.from(this.users) };
     yield message({ part: { case: "section", value: users } });
     // The remaining time differs in each answer, as in a real store.
@@ -412,4 +416,19 @@ it("the state shows a second cluster while backups succeed (B3)", async () => {
   const { state } = await follow(new Source(), 3_600_000);
   state.clusterProblem = "different clusters";
   await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: "different clusters" }));
+});
+
+it("gives backups of one revision rising times, although a clock was ahead", async () => {
+  const source = new Source();
+  source.aheadMs = 3_600_000;
+  const { target, said } = await follow(source, 3_600_000);
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  source.aheadMs = 0;
+  // A read that has begun still has the old time.
+  const { reads } = source;
+  await eventually(() => expect(source.reads).toBeGreaterThan(reads));
+  source.users = "bob";
+  await eventually(() => expect(target.names).toHaveLength(3));
+  expect(target.entries[2]!.timeMs).toBe(target.entries[1]!.timeMs + 1);
+  expect(said.join()).toContain("check the clocks of the members");
 });

@@ -15,7 +15,7 @@ import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
-export interface FollowOptions extends Omit<CreateOptions, "after"> {
+export interface FollowOptions extends Omit<CreateOptions, "after" | "earlier"> {
   readonly everyMs: number;
   readonly fullEveryMs: number;
   /** How often the target is listed, to notice that somebody has deleted backups. */
@@ -166,7 +166,7 @@ export class Follower {
   async #writeCopy(): Promise<void> {
     const { fullEveryMs, state } = this.#options;
     const dueMs = performance.now() + fullEveryMs;
-    const options = { ...this.#options, after: undefined };
+    const options = { ...this.#options, after: undefined, earlier: this.#last ? [this.#last] : [] };
     const copy = await createBackup(this.#client, this.#target, options).catch(async (error: unknown) => {
       // The target may be full of backups that are no longer kept. Only the first error is reported.
       await this.#tidy().catch(() => {});
@@ -191,7 +191,7 @@ export class Follower {
 
   /** Undefined if only a full copy can follow. */
   async #increment(after: BackupEntry): Promise<BackupEntry | "quiet" | undefined> {
-    const options: CreateOptions = { ...this.#options, after };
+    const options: CreateOptions = { ...this.#options, after, earlier: [after] };
     // Somebody has removed it, or the volume is not mounted any more.
     if ((await this.#target.has?.(after)) === false) {
       this.#sayRarely(
