@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { Due } from "../apply/due-times.ts";
 import type { WriteOperation } from "../apply/operation.ts";
@@ -99,7 +98,7 @@ test.each([2500, 4000, 7000, 10_500])(
         if (applied === proposed.length) continue;
         state.appliedMs = time.nowMs();
         proposed[applied++]!.end(true);
-        await setImmediate();
+        await new Promise(setImmediate);
       }
     }
     expect(proposed.flatMap(({ operations }) => operations)).toContainEqual({
