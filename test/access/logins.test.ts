@@ -3,9 +3,9 @@ import { promisify } from "node:util";
 import { ConnectError, createClient } from "@connectrpc/connect";
 import { Client, RstoreError } from "@rstore/client";
 import { Lease, Maintenance } from "@rstore/proto/etcd/rpc";
-import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { openSecuredStore, type SecuredStore, secure, transportOf } from "./secured-store.ts";
+import { account, issuer, keyPair } from "./service-account.ts";
 
 let store: SecuredStore;
 beforeAll(async () => {
@@ -148,23 +148,6 @@ it("curl's user and password are accepted by the plain routes", async () => {
 });
 
 describe("a Kubernetes service account", () => {
-  const issuer = "https://kubernetes.example";
-  const account = "system:serviceaccount:shop:web";
-
-  async function keyPair(kid: string) {
-    const { publicKey, privateKey } = await generateKeyPair("RS256");
-    const jwk = { ...(await exportJWK(publicKey)), kid, alg: "RS256", use: "sig" };
-    const token = (claims: { readonly [claim in "aud" | "exp" | "iss" | "sub"]?: string } = {}) =>
-      new SignJWT({})
-        .setProtectedHeader({ alg: "RS256", kid })
-        .setIssuer(claims.iss ?? issuer)
-        .setSubject(claims.sub ?? account)
-        .setAudience(claims.aud ?? "rstore")
-        .setExpirationTime(claims.exp ?? "1h")
-        .sign(privateKey);
-    return { jwk, token };
-  }
-
   it("is a user by its token, if issuer, audience, key and time are right", async () => {
     const [known, next] = await Promise.all([keyPair("1"), keyPair("2")]);
     const trust = (...keys: readonly object[]) =>
