@@ -132,6 +132,28 @@ describe("a backup", () => {
     expect(readFileSync(file).equals(bytes)).toBe(true);
   });
 
+  it("is deleted by its name, unless an increment needs it or --dry-run is given", async () => {
+    const folder = join(cluster().directory, "deleted");
+    const client = cluster().client();
+    const create = async (...flags: string[]) => {
+      await client.put("deleted", flags.join());
+      return (await rstoreJson<{ name: string }>(cluster(), ["backup", "create", folder, ...flags])).name;
+    };
+    const [full, increment, newest] = [await create(), await create("--incremental"), await create()];
+    const remove = (...words: string[]) => rstore(undefined, ["backup", "delete", folder, ...words]);
+    for (const [words, code] of [
+      [[full], 2],
+      [[increment, "missing.backup"], 2],
+      [[full, increment, "--dry-run"], 0],
+    ] as const) {
+      expect(await remove(...words)).toMatchObject({ code });
+      expect(readdirSync(folder).sort(), words.join(" ")).toEqual([full, increment, newest]);
+    }
+    expect(await remove(full, increment)).toMatchObject({ code: 0 });
+    expect(readdirSync(folder)).toEqual([newest]);
+    expect(await rstoreJson(undefined, ["backup", "verify", folder])).toMatchObject({ restores: [newest] });
+  });
+
   it("that is interrupted leaves no complete backup", async () => {
     const client = cluster().client();
     for (let at = 0; at < 40; at++) await client.put(`large/${at}`, Buffer.alloc(1_000_000, at));

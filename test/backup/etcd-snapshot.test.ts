@@ -13,6 +13,7 @@ import { clusterForTest } from "../cluster/use-cluster.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
 import { EtcdApi, EtcdServer } from "../import/etcd-server.ts";
 import { rstore, rstoreJson } from "./commands.ts";
+import { storedIn } from "./store-contents.ts";
 
 const etcd = findEtcd();
 const missing = "missing" in etcd && etcd.missing;
@@ -58,7 +59,12 @@ describe.each<[string, () => Promise<string>]>([
     const file = join(restored.directory, "snapshot.db");
     await save(url, file);
     const dataDir = join(restored.directory, "r1");
-    const result = await rstoreJson(undefined, ["restore", file, "--data-dir", dataDir]);
+    const result = await rstoreJson<{ revision: number }>(undefined, [
+      "restore",
+      file,
+      "--data-dir",
+      dataDir,
+    ]);
     expect(result).toMatchObject({ leases: 1, dataDir, from: { revision: Number(await api.revision()) } });
     const replica = await restored.addReplica();
     await replica.ready();
@@ -69,6 +75,9 @@ describe.each<[string, () => Promise<string>]>([
       return kvs.map(({ createRevision, modRevision, version }) => [createRevision, modRevision, version]);
     };
     expect(await revisionsOf(copy)).toEqual(await revisionsOf(api));
+    expect(await copy.revision()).toBe(BigInt(result.revision));
+    expect(result.revision).toBeGreaterThan(await api.revision());
+    expect(await copy.lease.leaseTimeToLive({ ID: lease })).toMatchObject({ grantedTTL: 3600n });
 
     const bytes = readFileSync(file);
     bytes[bytes.length >> 1]! ^= 1;
@@ -121,6 +130,7 @@ it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is re
   ];
   const restore = await restoreCommandFor(buckets);
   expect(await rstoreJson(undefined, restore)).toMatchObject({ from: { revision: 12 } });
+  expect(await storedIn(restore.at(-1)!)).toEqual({ revision: 1_000_000_012n, keys: 0 });
 });
 
 it.each([

@@ -9,6 +9,7 @@ import { openDataDirectory } from "@rstore/replica/internal/storage/open-data-di
 import { expect, test } from "vitest";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { rstore, rstoreJson } from "./commands.ts";
+import { storedIn } from "./store-contents.ts";
 
 /** The data directory of one of three voters, with one key. */
 async function oneOfThree(path: string): Promise<string> {
@@ -43,9 +44,12 @@ test("a disk is recovered in place once, however often the command runs, as befo
   const env = { RSTORE_DATA_DIR: folder };
   const inPlace = ["recover", "--in-place", "--if-needed", "--confirm"];
   expect((await rstore(undefined, [...inPlace, `${memberId}-1-1`], env)).code).toBe(4);
+  const recovered = { revision: (await storedIn(folder)).revision + 1_000_000_000n, keys: 1 };
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toMatchObject({ keys: 1 });
+  expect(await storedIn(folder)).toEqual(recovered);
   expect(existsSync(join(folder, `removed-${memberId}`))).toBe(true);
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toEqual({ recovered: false });
+  expect(await storedIn(folder)).toEqual(recovered);
   rmSync(folder, { recursive: true });
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toEqual({ recovered: false });
 });
@@ -66,6 +70,7 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
   expect(stderr).toContain(`rstore recover ${folder} --in-place --confirm ${plan}\``);
   expect(await rstoreJson(undefined, inPlace)).toEqual({ recovered: true });
   expect(existsSync(join(link, `removed-${memberId}`))).toBe(true);
+  expect(await storedIn(link)).toMatchObject({ keys: 1 });
 });
 
 test("a plan for --in-place prints a command with --in-place, and that of another disk is refused", async () => {

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { Applier } from "@rstore/replica/internal/apply/applier";
 import type { Store } from "@rstore/replica/internal/mvcc/store";
 import { MemoryBackend } from "@rstore/replica/internal/mvcc/testing/memory-backend";
 import { decodeConfiguration } from "@rstore/replica/internal/raft/confchange/codec";
@@ -41,4 +42,11 @@ export async function copyState(dataDir: string): Promise<{ clusterId: bigint; b
   }
   await directory.close();
   return { clusterId: directory.identity.clusterId ?? 0n, base };
+}
+
+/** The revision and the number of keys with which a replica would start from this directory. */
+export async function storedIn(dataDir: string): Promise<{ revision: bigint; keys: number }> {
+  const { clusterId, base } = await copyState(dataDir);
+  const { store } = new Applier({ backend: base, clusterId, decodeConfiguration });
+  return { revision: store.revision, keys: [...store.live({ start: nothing, end: nothing })].length };
 }

@@ -165,6 +165,7 @@ describe("a full copy", () => {
     const { stdout, stderr } = await backup("delete", "--keep", "1d");
     expect(JSON.parse(stdout)).toMatchObject({ deleted: [{ name: names[0] }] });
     expect(stderr).toContain(names[2]);
+    expect(readdirSync(folder).filter((name) => names.includes(name))).toEqual(names.slice(1));
   });
 });
 
