@@ -96,6 +96,13 @@ for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 for (const failure of failures) console.log(failure);
 // A CI service may show only the last lines, so each failure is repeated here. The text of one can fill those lines.
 for (const { where, text } of failedTests) console.log(`${where}\n${text.replace(/^(?=.)/gm, "    ")}`);
+const { RSTORE_SAMPLE_BY } = process.env;
+if (RSTORE_SAMPLE_BY !== undefined && (failedTests.length > 0 || steps.some(({ failed }) => failed))) {
+  console.log(
+    "Some tests draw new cases for each commit or run, so a fault can be older than this commit and pass unnoticed in the next.\n" +
+      `This run had RSTORE_SAMPLE_BY=${RSTORE_SAMPLE_BY}. See "A failure that seems unrelated" in CONTRIBUTING.md.`,
+  );
+}
 for (const { where } of failedTests) console.log(`FAILED: ${where}`);
 if (totals.failed === 0) totals.failed = failures.length + failedTests.length;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);

@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from "node:child_process";
-import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
@@ -26,6 +26,7 @@ const failingTests = `
     test("skipped", () => {});
   });`;
 
+const commit = "0123456789".repeat(4);
 let summary = "";
 
 beforeAll(() => {
@@ -39,7 +40,8 @@ beforeAll(() => {
   const config = join(repositoryRoot, "proto/vitest.config.ts");
   spawnSync(join(repositoryRoot, "node_modules/.bin/vitest"), ["run", "--globals", "-r", root, "-c", config]);
   const args = [join(repositoryRoot, ".ci/summary.ts"), "--steps", "steps"];
-  summary = spawnSync(process.execPath, args, { cwd: folder, encoding: "utf8" }).stdout;
+  const env = { ...process.env, RSTORE_SAMPLE_BY: commit };
+  summary = spawnSync(process.execPath, args, { cwd: folder, env, encoding: "utf8" }).stdout;
   return () => removeScratch(folder);
 });
 
@@ -64,6 +66,12 @@ it("the summary of CI names the slowest test files", () => {
 
 it("the summary of CI ends with the names of all failed tests", () => {
   expect(summary).toMatch(/\nFAILED: proto\/a\.test\.ts > command\n(FAILED: .*\n)+\d+ passed.*\n$/);
+});
+
+it("the summary of CI names what chose its cases, and the section that says how to repeat them", () => {
+  expect(summary).toContain(`RSTORE_SAMPLE_BY=${commit}`);
+  const [, section] = /"(.*)" in CONTRIBUTING\.md/.exec(summary) ?? [];
+  expect(readFileSync(join(repositoryRoot, "CONTRIBUTING.md"), "utf8")).toContain(`# ${section}\n`);
 });
 
 it("the summary of CI shortens long values", () => {

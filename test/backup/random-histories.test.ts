@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { formatId } from "@rstore/proto/words/ids";
@@ -113,6 +114,8 @@ class BackedUp {
     expect(this.made.length - left.length).toBe(
       deleted.filter(({ name }) => name.startsWith(formatId(this.store.clusterId))).length,
     );
+    const own = readdirSync(this.#folder).filter((name) => name.startsWith(formatId(this.store.clusterId)));
+    expect(own.sort()).toEqual(left.map(({ name }) => name).sort());
     if (left.length === this.made.length) return;
     this.made = left;
     expect(left[0]).toMatchObject({ afterRevision: 0 });
@@ -224,12 +227,13 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ["Date"] }));
 afterEach(() => void vi.useRealTimers());
 
 test(
-  "a restored store equals the source at its revision, whatever happened in it and during its backups",
+  `a restored store equals the source at its revision, whatever happened in it and during its backups (first seed ${firstSeed})`,
   async () => {
     for (let run = 0; run < runs; run++) {
       const seed = firstSeed + run;
       await live(seed).catch((error: Error) => {
-        error.message = `RSTORE_BACKUP_SEED=${seed} RSTORE_BACKUP_RUNS=1: ${error.message}`;
+        const command = "npx vitest run --root test backup/random-histories.test.ts";
+        error.message += `\nrepeat with: RSTORE_BACKUP_SEED=${seed} RSTORE_BACKUP_RUNS=1 ${command}`;
         throw error;
       });
     }

@@ -14,7 +14,7 @@ describe("under load and faults, no acknowledged write is lost and the history i
     [5, "without"],
   ];
   it.each(sample(clusters, 1))(
-    "%i replicas %s TLS are killed, suspended, restarted and isolated (A11, A19, B4, C1)",
+    `%i replicas %s TLS are killed, suspended, restarted and isolated (A11, A19, B4, C1; RSTORE_FAULTS_SEED=${seed})`,
     { timeout: testTimeoutMs },
     async (replicas, tls) => {
       const run = await startFaultRun(replicas, tls === "with" ? await shortCertificates() : undefined);

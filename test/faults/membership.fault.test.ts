@@ -28,7 +28,7 @@ async function retire(cluster: Cluster, gone: readonly ReplicaProcess[]): Promis
 const idsOf = (replicas: readonly ReplicaProcess[]) =>
   Promise.all(replicas.map((replica) => replica.memberId()));
 
-describe("membership under load and faults (A1, A2, A18)", () => {
+describe(`membership under load and faults (A1, A2, A18; RSTORE_FAULTS_SEED=${seed})`, () => {
   it("grows from 3 to 5, replaces two members in one joint change, and shrinks from 5 to 3", {
     timeout: testTimeoutMs,
   }, async () => {
