@@ -7,6 +7,7 @@ import { checkNames, checkOperationNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
+import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
 
@@ -206,25 +207,33 @@ async function waitForTurn(
   signal: AbortSignal,
   beforeWait: () => void,
 ): Promise<boolean> {
-  const prefix = linePrefix(name);
   for (;;) {
-    let before: { readonly key: string; readonly createRevision: bigint } | undefined;
-    let isWaiting = false;
-    let at = 0n;
-    for await (const page of store.rangePages({ prefix, keysOnly: true, signal })) {
-      at = page.revision;
-      for (const { key: bytes, createRevision, lease } of page.keyValues) {
-        const key = textFrom(bytes);
-        if (!isOfLine(key.slice(prefix.length), lease)) continue;
-        isWaiting ||= createRevision === revision;
-        if (createRevision < revision && createRevision > (before?.createRevision ?? 0n)) {
-          before = { key, createRevision };
-        }
-      }
-    }
+    const { before, isWaiting, at } = await readAgainIfCompacted(() =>
+      readLine(store, name, revision, signal),
+    );
     if (before === undefined || !isWaiting) return isWaiting;
     beforeWait();
     // Each client watches only its predecessor, so that a change wakes one client.
     await untilChange(store.watch({ key: before.key }, { startRevision: at + 1n, only: "deletes", signal }));
   }
+}
+
+/** Finds the predecessor of the key that was created at `revision`, and whether that key still exists. */
+async function readLine(store: Keyspace, name: string, revision: bigint, signal: AbortSignal) {
+  const prefix = linePrefix(name);
+  let before: { readonly key: string; readonly createRevision: bigint } | undefined;
+  let isWaiting = false;
+  let at = 0n;
+  for await (const page of store.rangePages({ prefix, keysOnly: true, signal })) {
+    at = page.revision;
+    for (const { key: bytes, createRevision, lease } of page.keyValues) {
+      const key = textFrom(bytes);
+      if (!isOfLine(key.slice(prefix.length), lease)) continue;
+      isWaiting ||= createRevision === revision;
+      if (createRevision < revision && createRevision > (before?.createRevision ?? 0n)) {
+        before = { key, createRevision };
+      }
+    }
+  }
+  return { before, isWaiting, at };
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { Queue } from "./queue.ts";
@@ -37,3 +37,37 @@ test.each(["not-applied", "unknown"] as const)(
     });
   },
 );
+
+const compacted = new RstoreError("compacted", "history before revision 6 was compacted");
+
+test("take gets a job if the history is compacted between its reads of claims and jobs", async () => {
+  const job = { key: Buffer.from("job/1"), value: Buffer.from("mail") };
+  const readJobs = vi.fn(async () => ({ keyValues: [job] })).mockRejectedValueOnce(compacted);
+  const store = {
+    prefix: () => store,
+    watch: expect.unreachable,
+    lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
+    range: async ({ prefix }: { prefix: string }) => (prefix === "job/" ? readJobs() : { keyValues: [] }),
+    txn: async () => ({ succeeded: true, revision: 5n, results: [{}, { keyValue: job }] }),
+  };
+  expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("mail");
+});
+
+test("push appends its job if the history is compacted while it looks for the last one", async () => {
+  let reads = 0;
+  const txn = vi.fn(async () => ({ succeeded: true }));
+  const store = {
+    prefix: () => store,
+    watch: expect.unreachable,
+    async *rangePages() {
+      yield { keyValues: [{ key: Buffer.from("job/0-by-another-program") }] };
+      if (++reads === 1) throw compacted;
+      yield { keyValues: [{ key: Buffer.from("job/0000000000000004-a-00") }] };
+    },
+    txn,
+  };
+  await new Queue(store as unknown as Keyspace, "q").push("mail");
+  expect(txn).toHaveBeenCalledExactlyOnceWith({
+    success: [expect.objectContaining({ key: expect.stringMatching(/^job\/0{15}5-/) })],
+  });
+});

@@ -10,6 +10,7 @@ import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike } from "../types.ts";
 import type { TurnOptions } from "./line.ts";
+import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
 
@@ -62,7 +63,7 @@ export class Queue {
     }
     const jobs = values.map((value) => ownBytes(value, "value"));
     // Pushes at the same time get the same number, and differ in the random part. A counter would make them conflict.
-    const number = (await this.#lastNumber()) + 1;
+    const number = (await readAgainIfCompacted(() => this.#lastNumber())) + 1;
     const [random] = crypto.getRandomValues(new BigUint64Array(1));
     const start = `job/${String(number).padStart(digits, "0")}-${idText(random!)}`;
     await this.#store.txn({
@@ -159,7 +160,7 @@ export class Queue {
 
   async #claim(lease: Lease, signal: AbortSignal) {
     for (;;) {
-      const { id, revision } = await this.#firstFree(signal);
+      const { id, revision } = await readAgainIfCompacted(() => this.#firstFree(signal));
       if (id === undefined) {
         // Waits for a new job, or for the end of a claim.
         const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
