@@ -17,7 +17,8 @@ const endpoints = ["http://127.0.0.1:1"];
 const deletion = { success: [{ type: "delete", key: "app/a" }] } as const;
 
 function turnOf(client: Client): Turn {
-  return new Turn(client, { key: "lock/1", token: 1n, signal: new AbortController().signal, lose: task });
+  const { signal } = new AbortController();
+  return new Turn(client, { key: "lock/1", token: 1n, signal, lease: any({ signal, lose: task }) });
 }
 
 /** The method, a mistake of its caller, the field that the error names, and the call. */

@@ -152,3 +152,43 @@ test("an outage does not end the wait for another client, but fails a call that 
   refusals = 1;
   await expect(takeTurn(failing, line, () => {}, {})).rejects.toMatchObject({ reason: "no-leader" });
 });
+
+test("a lost turn writes nothing, even if a restore has brought its key back", async () => {
+  const { store, leases } = storeWith(() => [own]);
+  const txn = vi.fn(async () => ({ succeeded: true, results: [{}] }));
+  const task = (turn: Turn): Promise<void> => {
+    leases[0]?.abort(new RstoreError("lease-not-found", "the lease could not be renewed in time"));
+    return turn.put("a", "1");
+  };
+  await expect(takeTurn({ ...store, txn } as unknown as Keyspace, line, task, {})).rejects.toMatchObject({
+    reason: "lease-not-found",
+    outcome: "not-applied",
+  });
+  expect(txn).not.toHaveBeenCalled();
+});
+
+test("a turn can still write after the signal in its options is aborted", async () => {
+  const txn = async () => ({ succeeded: true, results: [{}] });
+  const store = { ...storeWith(() => [own]).store, txn } as unknown as Keyspace;
+  const stopping = new AbortController();
+  const task = (turn: Turn): Promise<void> => {
+    stopping.abort();
+    return turn.put("a", "1");
+  };
+  await expect(takeTurn(store, line, task, { signal: stopping.signal })).resolves.toBeUndefined();
+});
+
+test("a client keeps its place if the history is compacted between two pages of the line", async () => {
+  let isCompacted = true;
+  const { store, leases } = storeWith(() => [own]);
+  async function* rangePages() {
+    yield { revision: 5n, keyValues: isCompacted ? [first] : [own] };
+    if (!isCompacted) return;
+    isCompacted = false;
+    throw new RstoreError("compacted", "history before revision 6 was compacted");
+  }
+  expect(
+    await takeTurn({ ...store, rangePages } as unknown as Keyspace, line, ({ token }) => token, {}),
+  ).toBe(5n);
+  expect(leases).toHaveLength(1);
+});

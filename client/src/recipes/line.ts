@@ -4,6 +4,7 @@ import { timeoutField } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames, checkOperationNames } from "../known-names.ts";
+import type { Lease } from "../leases.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
@@ -31,8 +32,8 @@ export interface LockOptions extends TurnOptions {
 
 interface TurnParts extends Pick<Turn, "token" | "signal"> {
   readonly key: string;
-  /** Called when the store says that the turn is lost. It aborts the signal. */
-  readonly lose: (reason: RstoreError) => void;
+  /** The lease of the key. Its signal is aborted when the turn is lost or has ended. */
+  readonly lease: Lease;
 }
 
 /**
@@ -50,13 +51,13 @@ export class Turn {
   readonly signal: AbortSignal;
   readonly #store: Keyspace;
   readonly #key: string;
-  readonly #lose: TurnParts["lose"];
+  readonly #lease: Lease;
 
   /** @internal */
-  constructor(store: Keyspace, { key, token, signal, lose }: TurnParts) {
+  constructor(store: Keyspace, { key, token, signal, lease }: TurnParts) {
     this.#store = store;
     this.#key = key;
-    this.#lose = lose;
+    this.#lease = lease;
     this.token = token;
     this.signal = signal;
   }
@@ -82,6 +83,10 @@ export class Turn {
     const Failure extends readonly TxnOperation[] = readonly [],
   >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnRun<Success, Failure>> {
     checkOperationNames(txn, "txn");
+    // The store's check is not enough: a restore can bring back the key of a turn that has passed to another process.
+    // A client that is closed has its own error.
+    const end: RstoreError | undefined = this.#lease.signal.reason;
+    if (end?.reason === "lease-not-found") throw this.#lost();
     const { succeeded, results } = await this.#store.txn(
       {
         compares: [{ key: this.#key, createRevision: this.token }],
@@ -90,10 +95,14 @@ export class Turn {
       options,
     );
     if (succeeded) return results[0] as unknown as TxnRun<Success, Failure>;
-    const message = `the turn at ${this.#key} is lost, so nothing was written; another process may have it`;
-    const lost = new RstoreError("lease-not-found", message);
-    this.#lose(lost);
+    const lost = this.#lost();
+    this.#lease.lose(lost);
     throw lost;
+  }
+
+  #lost(): RstoreError {
+    const message = `the turn at ${this.#key} is lost, so nothing was written; another process may have it`;
+    return new RstoreError("lease-not-found", message);
   }
 }
 
@@ -165,16 +174,15 @@ async function waitAndRun<T>(
     });
     const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
     const key = `${linePrefix(name)}${lease.id.toString(16).padStart(16, "0")}`;
-    const lose = (reason: RstoreError): void => lease.lose(reason);
     let isTurn = false;
     try {
       const { revision } = await store.put(key, value, { lease, expectedModRevision: 0n, signal: either });
       if (!(await waitForTurn(store, name, revision, either, beforeWait))) {
-        lose(new RstoreError("lease-not-found", `${key} was deleted while it waited for its turn`));
+        lease.lose(new RstoreError("lease-not-found", `${key} was deleted while it waited for its turn`));
         continue;
       }
       isTurn = true;
-      const turn = new Turn(store, { key, token: revision, signal: either, lose });
+      const turn = new Turn(store, { key, token: revision, signal: either, lease });
       return await whileHeld(store, { key, token: revision, lease }, () => task(turn));
     } catch (error) {
       // If the lease was lost while waiting, for example because the process was suspended, the client waits again at
