@@ -72,6 +72,51 @@ describe("examples/chat", () => {
       expect([...ada.problems, ...bob.problems, ...later.problems]).toEqual([]);
     });
 
+    /** Holds back the page's next streams of changes until the returned function is called. */
+    async function holdStreams({ page }: ChatPage): Promise<() => void> {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      await page.route("**/Follow", (route) => promise.then(() => route.continue()));
+      return resolve;
+    }
+
+    it("shows a message that is sent after a page has read the history, and before its stream begins", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const pia = await (await ChatPage.open(browsers[0]!, url)).signUp("pia");
+      const rex = await (await ChatPage.open(browsers[1]!, url)).signUp("rex");
+      await Promise.all([pia.writeTo("rex"), rex.writeTo("pia")]);
+      await rex.send("first");
+      await expect.poll(() => pia.texts()).toEqual(["first"]);
+
+      const release = await holdStreams(pia);
+      await pia.page.reload();
+      await expect.poll(() => pia.texts()).toEqual(["first"]);
+      await rex.send("second");
+      await rex.page.locator("#conversations").getByText("second").waitFor();
+      release();
+      await expect.poll(() => pia.texts()).toEqual(["first", "second"]);
+    });
+
+    it("drops a conversation that the store has lost, as after a restore", async () => {
+      const first = await ChatServer.start(cluster());
+      const second = await ChatServer.start(cluster());
+      await (await ChatPage.open(browsers[1]!, second.url)).signUp("tom");
+      const sue = await (await ChatPage.open(browsers[0]!, first.url)).signUp("sue");
+      await sue.writeTo("tom");
+      await sue.send("lost");
+      const conversations = sue.page.locator("#conversations li");
+      await conversations.waitFor();
+
+      const release = await holdStreams(sue);
+      first.kill();
+      await sue.page.getByText("Connecting …").waitFor();
+      const store = cluster().client();
+      await store.delete("chat/boxes/sue/", { prefix: true });
+      await store.compact((await store.put("later", "")).revision);
+      release();
+      await expect.poll(() => sue.texts()).toEqual([]);
+      await expect.poll(() => conversations.count()).toBe(0);
+    });
+
     it("shows who is online, what is unread, text as text, and what was deleted", async () => {
       const { url } = await ChatServer.start(cluster());
       const phone = { viewport: { width: 390, height: 740 }, colorScheme: "dark" } as const;

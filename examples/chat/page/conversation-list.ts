@@ -11,6 +11,10 @@ export class ConversationList {
     return this.#conversations.get(partner ?? "");
   }
 
+  clear(): void {
+    this.#conversations.clear();
+  }
+
   apply({ conversations, online }: FollowResponse): void {
     for (const conversation of conversations) this.#conversations.set(conversation.partner, conversation);
     this.#online = new Set(online);

@@ -20,9 +20,17 @@ export class ConversationView {
   }
 
   /** Loads the messages before the oldest one that is shown. */
-  async loadEarlier(): Promise<void> {
+  loadEarlier(): Promise<void> {
     const before = Math.min(...this.#messages.keys());
-    const request = { partner: this.partner, before: Number.isFinite(before) ? before : 0 };
+    return this.#load(Number.isFinite(before) ? before : 0);
+  }
+
+  loadNewest(): Promise<void> {
+    return this.#load(0);
+  }
+
+  async #load(before: number): Promise<void> {
+    const request = { partner: this.partner, before };
     const { messages } = await this.#connection.call((chat, options) => chat.getHistory(request, options));
     this.#hasEarlier = messages.length > 0 && messages[0]!.number > 1;
     this.#add(messages);

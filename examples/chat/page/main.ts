@@ -32,10 +32,18 @@ async function run(token: string): Promise<void> {
   openFromAddress();
   while (!signedOut.signal.aborted) {
     try {
-      for await (const changes of connection.follow(signedOut.signal)) apply(changes);
+      let hasBegun = false;
+      for await (const changes of connection.follow(signedOut.signal)) {
+        apply(changes);
+        if (hasBegun || changes.revision === 0n) continue;
+        hasBegun = true;
+        // A message that was sent after the history was read, and before the stream began, is in neither of them.
+        void view?.loadNewest().then(show);
+      }
     } catch (error) {
       if (ConnectError.from(error).code !== Code.OutOfRange) break;
-      // The page was cut off for so long that the changes since then are not kept any more.
+      // The page was cut off for so long that the changes since then are not kept any more, or the store was restored.
+      list.clear();
       openFromAddress();
     }
   }
