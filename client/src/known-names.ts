@@ -107,7 +107,7 @@ const others = {
 
 const operations: OperationNames<TxnOperation> = {
   put: { type: true, key: true, value: true, previous: true, lease: true, keepValue: true, keepLease: true },
-  get: { type: true, key: true },
+  get: { type: true, key: true, revision: true },
   range: { ...selection, type: true, limit: true, reverse: true, keysOnly: true, countOnly: true },
   delete: { ...target, type: true, previous: true },
   txn: { type: true, compares: true, success: true, failure: true },

@@ -8,7 +8,15 @@ import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
 import { pause } from "./pause.ts";
 import { backoffMs } from "./retry.ts";
-import type { BytesLike, Compare, KeyValue, LeaseLike, TransactOptions, TxnOperation } from "./types.ts";
+import type {
+  BytesLike,
+  Compare,
+  KeyValue,
+  LeaseLike,
+  TransactOptions,
+  TxnGet,
+  TxnOperation,
+} from "./types.ts";
 
 type Store = Pick<Keyspace, "get" | "range" | "txn">;
 
@@ -21,6 +29,11 @@ export class Transaction {
   /** The compares by key. */
   readonly #compares = new Map<string, Compare>();
   readonly #ofPrefixes: Compare[] = [];
+  /**
+   * Set by `list`. A restore can bring back a key with an old revision, which the compare of a prefix does not notice. But it
+   * also compacts the history, so this read at the revision of the list makes the commit fail.
+   */
+  #readOfHistory: TxnGet | undefined;
   readonly #writes = new Map<string, TxnOperation>();
   /** The revision of the first read, which all later reads use. */
   #snapshot: Promise<bigint> | undefined;
@@ -79,6 +92,7 @@ export class Transaction {
       for (const keyValue of keyValues) this.#remember(keyValue.key, keyValue);
       // A key that was created since the read has a later revision.
       this.#ofPrefixes.push({ prefix: own, modRevision: revision + 1n, is: "<" });
+      this.#readOfHistory = { type: "get", key: own.length > 0 ? own : "\0", revision };
       return keyValues;
     } catch (error) {
       throw this.#failed(error);
@@ -105,8 +119,8 @@ export class Transaction {
   }
 
   /**
-   * @internal Returns false if another client has changed a value that was read. Without writes it need not check,
-   * because all reads used one revision.
+   * @internal Returns false if another client has changed a value that was read, or if a list can no longer be checked.
+   * Without writes it need not check, because all reads used one revision.
    */
   async commit(): Promise<boolean> {
     if (this.#reading > 0) {
@@ -120,9 +134,14 @@ export class Transaction {
     // A key that could not be read has no compare, so a write of a default would replace its value unnoticed.
     if (this.#failedRead !== undefined) throw this.#failedRead.error;
     const compares = [...this.#compares.values(), ...this.#ofPrefixes];
-    const txn = { compares, success: [...this.#writes.values()] };
-    const { succeeded } = await this.#store.txn(txn, this.#options);
-    return succeeded;
+    const success = [...(this.#readOfHistory ? [this.#readOfHistory] : []), ...this.#writes.values()];
+    try {
+      return (await this.#store.txn({ compares, success }, this.#options)).succeeded;
+    } catch (error) {
+      if (error instanceof RstoreError && error.reason === "compacted" && error.outcome === "not-applied")
+        return false;
+      throw error;
+    }
   }
 
   /** @internal Whether a read failed because the revision of the first read was compacted. */

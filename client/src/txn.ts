@@ -105,7 +105,8 @@ function wireOperation(scope: KeyScope, operation: TxnOperation): Operation {
       return create(OperationSchema, { operation: { case: "put", value: wirePut(scope, operation) } });
     case "get": {
       checkOperationNames(operation, "get");
-      const value = create(GetRequestSchema, { key: keyFrom(scope.outer(operation.key)) });
+      const revision = revisionField(operation.revision ?? 0n, "revision");
+      const value = create(GetRequestSchema, { key: keyFrom(scope.outer(operation.key)), revision });
       return create(OperationSchema, { operation: { case: "get", value } });
     }
     case "range": {

@@ -224,7 +224,7 @@ export type TxnPut = {
   /** Keep the lease of the key, which must exist. Not allowed with `lease`. */
   readonly keepLease?: boolean;
 };
-export type TxnGet = { readonly type: "get"; readonly key: BytesLike };
+export type TxnGet = { readonly type: "get"; readonly key: BytesLike } & Pick<ReadOptions, "revision">;
 export type TxnRange = { readonly type: "range" } & Omit<RangeOptions, keyof ReadOptions>;
 export type TxnDelete = { readonly type: "delete"; readonly key: BytesLike } & Omit<
   DeleteOptions,

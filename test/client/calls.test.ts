@@ -63,6 +63,21 @@ describe("the client with real replicas", () => {
     expect(await client.getText("length")).toBe("1");
   });
 
+  // The keys that a restore brings back have old revisions. Only the compacted history shows that there was one.
+  it.each(["listed/", ""])(
+    "transact: lists %j again if the history was compacted meanwhile",
+    async (prefix) => {
+      const client = cluster().client();
+      let calls = 0;
+      await client.prefix("restored/").transact(async (tx) => {
+        await tx.list(prefix);
+        if (calls++ === 0) await client.compact((await client.put("elsewhere", "1")).revision);
+        tx.put("calls", String(calls));
+      });
+      expect(await client.getText("restored/calls")).toBe("2");
+    },
+  );
+
   it("transact: gives up if other clients change the key each time, and writes nothing", async () => {
     const client = cluster().client();
     const work = client.transact(
