@@ -103,11 +103,15 @@ async function expectObjects(store: TestStore, { replicas, keptClaims = [] }: Ex
   expect(claims.map(nameOf)).toEqual(wanted.sort());
   const set = await owned<V1StatefulSet>(store, "apps/v1", "StatefulSet");
   expect(set.map((object) => [nameOf(object), object.spec?.replicas])).toEqual([[store.name, replicas]]);
-  const budgets = await owned<V1PodDisruptionBudget>(store, "policy/v1", "PodDisruptionBudget");
   const majority = Math.floor(replicas / 2) + 1;
   const { spec } = await store.read();
   const needed = replicas <= 2 && spec.drains?.mayInterruptService === true ? majority - 1 : majority;
-  expect(budgets.map((budget) => budget.spec?.minAvailable)).toEqual([needed]);
+  // The budget is higher until a member that has just started has its connections to the other followers.
+  await store.eventually(`the budget keeps ${needed} voters`, async () => {
+    const budgets = await owned<V1PodDisruptionBudget>(store, "policy/v1", "PodDisruptionBudget");
+    expect(budgets.map((budget) => budget.spec?.minAvailable)).toEqual([needed]);
+    return true;
+  });
   const services = await owned(store, "v1", "Service");
   expect(services.map(nameOf).sort()).toEqual([store.name, `${store.name}-peers`]);
   expect((await owned(store, "networking.k8s.io/v1", "NetworkPolicy")).map(nameOf)).toEqual([store.name]);
