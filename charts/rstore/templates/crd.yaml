@@ -1466,6 +1466,12 @@ spec:
                       type: integer
                       minimum: 1
                       format: int64
+                    raiseRevision:
+                      description: "How far the new revision is above the newest one in the backups. Absent: 1000000000. Give 2000000000 if clients have used an earlier restore of these backups, or a recovery after them."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000000000
+                      format: int64
                     without:
                       description: Names of backups to leave out, such as a damaged one. Those before them are used.
                       maxItems: 64

@@ -107,6 +107,15 @@ export const restoreSchema = z
       .max(Number.MAX_SAFE_INTEGER)
       .optional()
       .describe("The state at this revision."),
+    raiseRevision: z
+      .number()
+      .int()
+      .min(1)
+      .max(1_000_000_000_000_000)
+      .optional()
+      .describe(
+        "How far the new revision is above the newest one in the backups. Absent: 1000000000. Give 2000000000 if clients have used an earlier restore of these backups, or a recovery after them.",
+      ),
     without: z
       .array(
         z

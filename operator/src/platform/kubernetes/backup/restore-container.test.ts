@@ -21,6 +21,12 @@ it("a plan changes no pod before it is confirmed and recorded (E13)", () => {
   expect(withRestore(store, { ...founded, recovery: shown }, template)).toBe(template);
 });
 
+it("a second restore of the same backups can begin above the revisions of the first", () => {
+  const spec = { ...store.spec, restoreFrom: restoreSchema.parse({ ...restoreFrom, raiseRevision: 2e9 }) };
+  const restoring = withRestore({ ...store, spec }, { restore: { startedTime: "" } }, template);
+  expect(restoring.spec?.initContainers?.[0]?.args?.slice(-2)).toEqual(["--raise-revision", "2000000000"]);
+});
+
 it("the pod of the chosen slot recovers its disk before its replica starts", () => {
   const status = { ...founded, recovery: { ...shown, startedTime: "2026-01-01T00:00:00.000Z" } };
   const recovering = withRestore(store, status, template);

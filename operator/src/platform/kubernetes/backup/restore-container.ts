@@ -64,9 +64,10 @@ function backupOf({ spec }: Store, status: ReplicatedStoreStatus): Restore | und
   const { restoreFrom } = spec;
   const isFounded = status.clusterId !== undefined || status.bootstrap !== undefined;
   if (restoreFrom === undefined || status.restore === undefined || isFounded) return undefined;
-  const { cluster, time, revision, without } = restoreFrom;
+  const { cluster, time, revision, raiseRevision, without } = restoreFrom;
   const { place, env, container, volumes } = placeSettings(restoreFrom);
-  const flags = Object.entries({ cluster, time, revision, without }).flatMap(([name, value]) =>
+  const options = { cluster, time, revision, "raise-revision": raiseRevision, without };
+  const flags = Object.entries(options).flatMap(([name, value]) =>
     [value ?? []].flat().flatMap((one) => [`--${name}`, String(one)]),
   );
   return {
