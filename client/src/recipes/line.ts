@@ -84,7 +84,7 @@ export class Turn {
   >(txn: Txn<Success, Failure>, options: CallOptions = {}): Promise<TxnRun<Success, Failure>> {
     checkOperationNames(txn, "txn");
     // The store's check is not enough: a restore can bring back the key of a turn that has passed to another process.
-    // A client that is closed has its own error.
+    // If the lease ended because the client was closed, the call below reports that.
     const end: RstoreError | undefined = this.#lease.signal.reason;
     if (end?.reason === "lease-not-found") throw this.#lost();
     const { succeeded, results } = await this.#store.txn(
