@@ -55,6 +55,18 @@ test.each(machines)(
   },
 );
 
+test.each([3, 5])("%i voters elect a leader though a disk write takes several timeouts", (voters) => {
+  const flushMax = 6 * electionTimeoutTicks;
+  const leaderless: number[] = [];
+  for (let seed = 1; seed <= 30; seed++) {
+    const cluster = new TimedCluster({ voters, random: new SeededRandom(seed), delayMax: 2, flushMax });
+    cluster.isolate(1n);
+    const isServed = (): boolean => [...cluster.nodes.values()].some((node) => node.status().committedInTerm);
+    if (!cluster.runUntil(20 * flushMax, isServed)) leaderless.push(seed);
+  }
+  expect(leaderless).toEqual([]);
+});
+
 test.each(machines)(
   "the next leader commits within half a timeout after a leader is killed: %o",
   (machine) => {

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { describeMessage } from "./describe.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { configuration, entry, SoloMember } from "./solo-member.ts";
+import { TRANSCRIPT_OPTIONS } from "./transcript-cluster.ts";
 
 test("a candidate counts its own vote only when that vote is durable (dissertation §3.8)", () => {
   const solo = SoloMember.born([1n, 2n]);
@@ -219,4 +220,24 @@ test("a member that grants a pre-vote delays its own campaign, and campaigns if 
   solo.node.step({ type: "PreVoteResponse", from: 3n, to: 1n, term: 3n, granted: true });
   expect(solo.node.status().role).toBe("follower");
   expect(ticks(solo, 2)).toHaveLength(2);
+});
+
+test("a member waits longer after each term without a leader, up to a limit, until it knows a leader", () => {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  const timeoutsUntilCampaign = (): number => {
+    let ticks = 0;
+    for (; !solo.drain().some(({ type }) => type === "PreVote"); ticks++) solo.node.tick();
+    return ticks / TRANSCRIPT_OPTIONS.electionTimeoutTicks;
+  };
+  const request = { type: "RequestVote", from: 2n, to: 1n, lastLogIndex: 1n, lastLogTerm: 1n } as const;
+  const afterVoteIn = (term: bigint): number => {
+    solo.node.step({ ...request, term, transfer: false });
+    return timeoutsUntilCampaign();
+  };
+  expect([2n, 3n, 4n, 5n, 6n, 7n].map(afterVoteIn)).toEqual([1, 1, 2, 4, 8, 8]);
+  expect(timeoutsUntilCampaign(), "after a pre-vote without an answer").toBe(1);
+  solo.node.step({ ...request, term: 8n, transfer: false });
+  solo.append(2n, 8n, [1n, 1n], []);
+  expect(timeoutsUntilCampaign(), "after a leader has fallen silent").toBe(1);
+  expect(afterVoteIn(9n)).toBe(1);
 });

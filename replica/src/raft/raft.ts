@@ -28,6 +28,13 @@ import {
   type SnapshotMetadata,
 } from "./types.ts";
 
+/**
+ * The election timeout is multiplied by these factors in the first, second and later terms without a leader. Each new
+ * term needs a disk write on every voter, so with slow disks or links an election can take longer than the timeout.
+ * Without a longer wait, each election would be ended by the next. A single split vote causes no longer wait.
+ */
+const ELECTION_BACKOFF = [1, 1, 2, 4, 8];
+
 /** The previous committed configuration, and the tick at which its successor was committed. */
 interface ReplacedConfiguration {
   readonly configuration: IndexedConfiguration;
@@ -72,10 +79,12 @@ export class Raft {
   /** Ticks since the leader was last heard from, a vote was granted, or a campaign began. Always 0 on a leader. */
   electionElapsedTicks = 0;
   /**
-   * A campaign begins after this many elapsed ticks: in [electionTimeoutTicks, 2 * electionTimeoutTicks), or fewer
-   * after the connection to the leader was lost.
+   * A campaign begins after this many elapsed ticks: in [electionTimeoutTicks, 2 * electionTimeoutTicks), fewer after
+   * the connection to the leader was lost, and more after elections have failed.
    */
   electionDeadlineTicks = 0;
+  /** How many terms this member has entered since it last knew a leader. */
+  #leaderlessTerms = 0;
   heartbeatElapsedTicks = 0;
   /** Follower: a pre-vote that was refused because the leader may be alive. Dropped when the leader is heard from. */
   keptPreVote: KeptPreVote | undefined;
@@ -172,29 +181,28 @@ export class Raft {
   }
 
   resetElectionTimer(): void {
-    const timeout = this.options.electionTimeoutTicks;
+    // A pre-vote needs no disk write, and one that gets no answer is repeated at the usual pace.
+    const failed = this.role === "pre-candidate" ? 0 : Math.max(0, this.#leaderlessTerms - 1);
+    const timeout =
+      this.options.electionTimeoutTicks * (ELECTION_BACKOFF[failed] ?? ELECTION_BACKOFF.at(-1)!);
     this.electionElapsedTicks = 0;
     this.electionDeadlineTicks = timeout + Math.floor(this.options.random() * timeout);
   }
 
   becomeFollower(term: bigint, leader: MemberId): void {
-    this.#enterTerm(term);
-    this.role = "follower";
-    this.setLeader(leader);
+    this.#enterTerm(term, "follower", leader);
   }
 
   /** Starts a pre-vote, which does not raise the term (dissertation §9.6). */
   becomePreCandidate(): void {
     assert(this.role !== "leader", "a leader does not campaign");
-    this.#enterTerm(this.term);
-    this.role = "pre-candidate";
+    this.#enterTerm(this.term, "pre-candidate", NO_MEMBER);
     this.preVotesStarted += 1;
   }
 
   becomeCandidate(): void {
     assert(this.role !== "leader", "a leader does not campaign");
-    this.#enterTerm(this.term + 1n);
-    this.role = "candidate";
+    this.#enterTerm(this.term + 1n, "candidate", NO_MEMBER);
     this.vote = this.id;
     this.electionsStarted += 1;
   }
@@ -204,9 +212,7 @@ export class Raft {
     assert(this.role === "candidate", "only a candidate becomes leader");
     assert(this.log.unstable.snapshot === undefined, "no leader while a snapshot is being installed");
     const granted = [...this.votes].filter(([, yes]) => yes).map(([id]) => id);
-    this.#enterTerm(this.term);
-    this.role = "leader";
-    this.setLeader(this.id);
+    this.#enterTerm(this.term, "leader", this.id);
     this.termStartIndex = this.log.lastIndex + 1n;
     this.uncommitted.reset(this.termStartIndex);
     this.pastCommit.reset(this.log.committed);
@@ -233,11 +239,12 @@ export class Raft {
     }
   }
 
-  #enterTerm(term: bigint): void {
+  #enterTerm(term: bigint, role: Role, leader: MemberId): void {
     assert(term >= this.term, "terms never go back");
     if (term > this.term) {
       this.term = term;
       this.vote = NO_MEMBER;
+      this.#leaderlessTerms += 1;
     }
     this.votes.clear();
     this.tracker.clear();
@@ -248,12 +255,15 @@ export class Raft {
     this.keptPreVote = undefined;
     this.setLeader(NO_MEMBER);
     if (this.role === "leader") this.reads.failRounds(this.readFailures);
+    this.role = role;
+    this.setLeader(leader);
     this.resetElectionTimer();
   }
 
   setLeader(leader: MemberId): void {
     if (leader === this.leader) return;
     this.leader = leader;
+    if (leader !== NO_MEMBER) this.#leaderlessTerms = 0;
     this.reads.failAsked(this.readFailures);
   }
 

@@ -19,7 +19,7 @@ function hearLeader(raft: Raft, from: MemberId): void {
     throw new AssertionError(`members ${names} both lead term ${raft.term}`);
   }
   raft.setLeader(from);
-  // Ends the shorter election timeout that a lost connection may have started.
+  // The election timeout may be shorter after a lost connection, or longer after failed elections.
   raft.resetElectionTimer();
 }
 

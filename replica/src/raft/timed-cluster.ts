@@ -110,7 +110,9 @@ export class TimedCluster {
     const { random, flushMax } = this.#options;
     const storage = this.#storages.get(id)!;
     storage.write(ready);
-    const at = Math.max(this.now, this.#diskFree.get(id) ?? 0) + random.next() * flushMax;
+    // A Ready that has only messages waits for the earlier writes, and needs no flush of its own.
+    const needsFlush = ready.hardState !== undefined || ready.entries.length > 0;
+    const at = Math.max(this.now, this.#diskFree.get(id) ?? 0) + (needsFlush ? random.next() * flushMax : 0);
     this.#diskFree.set(id, at);
     this.#at(at, () => {
       this.#send(ready.messagesAfterAppend);

@@ -103,7 +103,9 @@ export const configSchema = z.object({
   heartbeatIntervalMs: milliseconds.default(100).describe("time between a leader's heartbeats"),
   electionTimeoutMs: milliseconds
     .default(1000)
-    .describe("time without a message of the leader before an election; random up to twice this"),
+    .describe(
+      "time without a message of the leader before an election; random up to twice this, and longer while elections fail",
+    ),
   missedHeartbeats: count
     .default(10)
     .describe("a connection to a peer that is silent for this many heartbeats is replaced"),
