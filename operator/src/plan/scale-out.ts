@@ -2,7 +2,7 @@ import { millisecondsFromTimestamp, timestampFromMilliseconds } from "../api/v1a
 import type { ScaleOutStatus } from "../api/v1alpha1/types.ts";
 import type { Slot } from "./observation.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
-import { highestVoterSlot, orderedSlots, type View } from "./view.ts";
+import { highestVoterSlot, isConfigured, orderedSlots, type View } from "./view.ts";
 
 const RETRY_AFTER_SECONDS = 600;
 const RETRY_AT_MOST_SECONDS = 24 * 3_600;
@@ -20,6 +20,10 @@ export interface Growth extends Outcome {
  * voter before get another one without a scale-out.
  */
 export function planGrowth(view: View): Growth {
+  return keepPossibleVoters(view, chooseGrowth(view));
+}
+
+function chooseGrowth(view: View): Growth {
   const { status, spec } = view.input;
   const reached = Math.max(status.settledReplicas ?? 0, highestVoterSlot(view) + 1);
   if (spec.replicas <= reached) return planLeftovers(view, reached);
@@ -115,6 +119,23 @@ function planLeftovers(view: View, reached: number): Growth {
     record,
     steps: [{ kind: "recordScaleOut", scaleOut: record, reason }],
   };
+}
+
+/**
+ * Keeps the claims of members whose promotion is latched and that someone else has removed since. They may have had a
+ * vote in between, and the claim of a former voter is deleted only if the policy says so.
+ */
+function keepPossibleVoters(view: View, growth: Growth): Growth {
+  const claims = (view.input.status.change?.voters ?? [])
+    .filter((id) => !isConfigured(view, id))
+    .flatMap((id) => view.slot(view.slotOf(id) ?? -1) ?? [])
+    .filter((slot) => isMadeClaim(growth.record, slot))
+    .flatMap(({ claim }) => claim?.uid ?? []);
+  if (growth.record === undefined || claims.length === 0) return growth;
+  const record = { ...growth.record, keptClaims: [...growth.record.keptClaims, ...claims] };
+  const reason = "a new member may have had a vote before it was removed, so its claim is kept";
+  const steps = [...(growth.steps ?? []), { kind: "recordScaleOut", scaleOut: record, reason } as const];
+  return { ...growth, record, steps };
 }
 
 /** Whether the slot's claim was made for a newcomer that never had a vote. */

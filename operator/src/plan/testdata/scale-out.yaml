@@ -327,6 +327,23 @@ given:
 steps:
   - "recordScaleOut null # the scale-out has ended, and nothing is left to clean up"
 ---
+title: "a member was removed by someone else while its promotion was latched: its claim is kept"
+given:
+  generation: 2
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, scaleOut: { generation: 1, target: 4, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: ChangeMembership, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "7", voters: [ a, b, c, d ] } }
+  configuration: { voters: a b c, removed: d }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: removed d }
+steps:
+  - 'recordScaleOut {"generation":1,"target":4,"from":3,"startedTime":"1970-01-01T02:45:00.000Z","givenUp":0,"keptClaims":["claim-3"]} # a new member may have had a vote before it was removed, so its claim is kept'
+  - "setBudget 3 of 0 1 2 3 # evictions must leave 3 of the voters in slots 0, 1, 2, 3"
+conditions:
+  Progressing: "True StoppingReplicas: there are no members in slot 3 and above; the next step waits for the effect of the last one: as latched"
+---
 title: "completed and reverted at once: the record is removed before any claim (E4)"
 given:
   generation: 2
