@@ -75,6 +75,17 @@ test("a transaction is repeated if the revision of its reads is compacted", asyn
   expect(get).toHaveBeenCalledTimes(2);
 });
 
+test.each(["range", "txn"])(
+  "a transaction that gives up because its %s is compacted says so",
+  async (call) => {
+    const range = async () => ({ header: { revision: 9n }, revision: 9n, keyValues: [] });
+    const store = { range, [call]: vi.fn().mockRejectedValue(compacted) } as unknown as Keyspace;
+    const work = async (tx: Transaction) => tx.put("count", String((await tx.list("orders/")).length));
+    const error = await failure(transact(store, work, { timeoutMs: 600_000, attemptsMax: 2 }));
+    expect(error.message).toContain("the history was compacted while the transaction ran, 2 times in a row");
+  },
+);
+
 test("a transaction is not repeated if another call in its function needs a compacted revision", async () => {
   const work = vi.fn().mockRejectedValue(compacted);
   expect(await failure(transact({} as Keyspace, work, { timeoutMs: 600_000, attemptsMax: 2 }))).toBe(

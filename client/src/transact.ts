@@ -138,13 +138,14 @@ export class Transaction {
     try {
       return (await this.#store.txn({ compares, success }, this.#options)).succeeded;
     } catch (error) {
-      if (error instanceof RstoreError && error.reason === "compacted" && error.outcome === "not-applied")
-        return false;
-      throw error;
+      const isCompacted = error instanceof RstoreError && error.reason === "compacted";
+      if (!isCompacted || error.outcome !== "not-applied") throw error;
+      this.#isCompacted = true;
+      return false;
     }
   }
 
-  /** @internal Whether a read failed because the revision of the first read was compacted. */
+  /** @internal Whether a read or the commit failed because the revision of the first read was compacted. */
   get isCompacted(): boolean {
     return this.#isCompacted;
   }
@@ -197,6 +198,7 @@ export async function transact<T>(
   const timeoutMs = timeoutField(options.timeoutMs, "timeoutMs");
   const attemptsMax = countField(options.attemptsMax ?? attemptsUsualMax, "attemptsMax", 1);
   const deadlineMs = performance.now() + timeoutMs;
+  let isOnlyCompacted = true;
   for (let attempts = 1; ; attempts++) {
     const leftMs = Math.max(1, deadlineMs - performance.now());
     const tx = new Transaction(store, { timeoutMs: leftMs, ...(signal !== undefined && { signal }) });
@@ -210,13 +212,16 @@ export async function transact<T>(
       // The next attempt reads a newer revision. That does not help other calls that the function makes.
       if (error.reason !== "compacted" || !tx.isCompacted) throw error;
     }
+    isOnlyCompacted &&= tx.isCompacted;
     const afterMs = backoffMs(attempts, Math.random());
     if (attempts >= attemptsMax || performance.now() + afterMs >= deadlineMs) {
       const how =
         attempts === 1 && attemptsMax > 1
           ? `and its timeout of ${timeoutMs} ms leaves no time for a second attempt`
           : `${attempts} times in a row`;
-      const message = `other clients changed the values that the transaction had read, ${how}. Nothing was written: read fewer keys or use a longer timeout`;
+      const message = isOnlyCompacted
+        ? `the history was compacted while the transaction ran, ${how}. Nothing was written: keep more revisions, or make the function faster`
+        : `other clients changed the values that the transaction had read, ${how}. Nothing was written: read fewer keys or use a longer timeout`;
       throw new RstoreError("compare-failed", message);
     }
     await pause(afterMs, signal);

@@ -216,8 +216,9 @@ async function waitForTurn(
   beforeWait: () => void,
 ): Promise<boolean> {
   for (;;) {
-    const { before, isWaiting, at } = await readAgainIfCompacted(() =>
-      readLine(store, name, revision, signal),
+    const { before, isWaiting, at } = await readAgainIfCompacted(
+      () => readLine(store, name, revision, signal),
+      signal,
     );
     if (before === undefined || !isWaiting) return isWaiting;
     beforeWait();

@@ -160,7 +160,7 @@ export class Queue {
 
   async #claim(lease: Lease, signal: AbortSignal) {
     for (;;) {
-      const { id, revision } = await readAgainIfCompacted(() => this.#firstFree(signal));
+      const { id, revision } = await readAgainIfCompacted(() => this.#firstFree(signal), signal);
       if (id === undefined) {
         // Waits for a new job, or for the end of a claim.
         const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
