@@ -234,6 +234,16 @@ test.each([[[]], [["--dry-run"]]])(
   },
 );
 
+// An etcd with the alarm CORRUPT, or with a backlog of revokes, still serves such keys.
+test("an import names the keys that it leaves out for their expired lease, and does not count them as written", async () => {
+  from.put("a", "1");
+  from.put("stale", "1", 7n);
+  const { code, stderr } = await run();
+  expect([code, await contents()]).toEqual([0, { a: "1" }]);
+  expect.soft(stderr).toContain("2 keys, 1 of them written, 0 others deleted");
+  expect.soft(stderr).toContain('left out the key "stale": the attached lease has expired in etcd');
+});
+
 test("an import fails if a lease has ended in rstore after its keys were compared", async () => {
   from.leases.add(7n);
   from.put("a", "1", 7n);

@@ -339,7 +339,7 @@ class EtcdImport {
     // The comparison finds the keys of leases that were lost before it.
     leases.takeLost();
     const bar = new ProgressBar(context.io, "comparing");
-    const { keys, different, kept, queues } = await mirror
+    const { keys, different, kept, expired, queues } = await mirror
       .compare(revision, (done, total) => bar.show(done, total))
       .finally(() => bar.clear());
     this.#total.keys = keys;
@@ -349,6 +349,9 @@ class EtcdImport {
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
     await mirror.reorder(queues);
+    if (expired.count > 0) {
+      context.progress(`left out ${keysText(expired)}: the attached lease has expired in etcd`);
+    }
     if (kept.count > 0) {
       context.progress(
         `${missingText(kept, options)}, nor the attached lease: written to rstore by other programs, or ended in etcd after it was copied. Such a key stays until its lease expires in rstore; if no program writes to rstore yet, an import with --delete-extra deletes it`,

@@ -69,6 +69,8 @@ export interface Comparison {
   readonly different: KeyList;
   /** Keys of rstore alone, whose lease etcd does not have. */
   readonly kept: KeyList;
+  /** Keys of etcd alone, whose lease has expired there. */
+  readonly expired: KeyList;
   readonly queues: QueueOrder;
 }
 
@@ -172,8 +174,11 @@ export class Mirror {
     const beganMs = performance.now();
     const window = new PutWindow<Replacement>(async (replacement) => {
       if (replacement.wasSame && (await this.#keepLease(replacement.lease, beganMs))) return;
-      if (await this.#replace(replacement, replacement.found))
-        counts[replacement.isDeleted ? "deleted" : "written"]++;
+      const state = await this.#replace(replacement, replacement.found);
+      if (state === undefined) return;
+      // A key whose lease has expired in etcd is not written.
+      if (state.modRevision !== 0n) counts.written++;
+      else if (replacement.found.modRevision !== 0n) counts.deleted++;
     });
     const hasEnded = this.#endedLeases();
     let total = 0;
@@ -192,8 +197,9 @@ export class Mirror {
 
   /** Finds keys that differ from etcd at a revision. Ignores keys of one side whose lease etcd does not have now. */
   async compare(revision: bigint, shown: (keys: number, total: number) => void): Promise<Comparison> {
-    const { destination } = this.#options;
-    const [different, kept, queues] = [new KeyList(), new KeyList(), new QueueOrder()];
+    const { range, destination } = this.#options;
+    const [different, kept, expired] = [new KeyList(), new KeyList(), new KeyList()];
+    const queues = new QueueOrder();
     const hasEnded = this.#endedLeases();
     let keys = 0;
     let total = 0;
@@ -207,8 +213,9 @@ export class Mirror {
         if (left !== undefined) keys++;
         different.add(destination, key);
       } else if (left === undefined) kept.add(destination, key);
+      else expired.add(range.prefix, key);
     }
-    return { keys, different, kept, queues };
+    return { keys, different, kept, expired, queues };
   }
 
   /** Creates keys again, one at a time, so that each lock and election has the same holder and order as in etcd. */
