@@ -154,3 +154,24 @@ test("sent, created and failed snapshots are counted", async () => {
   expect(snapshotSendDuration.sum).toBe(3);
   expect(snapshotCreateDuration.counts.reduce((sum, count) => sum + count)).toBe(1);
 });
+
+test("an offer that is repeated during the installation does not count as failed", async () => {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  sender.fetched(2n, true);
+  sender.offer(offerTo(2n, 105n));
+  acknowledged = 105n;
+  nowMs = limits.snapshotStalledMs;
+  sender.tick();
+  expect(metrics.snapshotSends.labels({ result: "failed" }).value).toBe(0);
+  expect([sender.underWay, sender.pinnedIndex()]).toEqual([0, undefined]);
+});
+
+test("a requested snapshot that is not fetched counts as failed, although the member has the log (B7)", async () => {
+  await made();
+  acknowledged = 105n;
+  sender.request({ from: 2n, to: 1n, minIndex: 100n });
+  nowMs = limits.snapshotStalledMs;
+  sender.tick();
+  expect(metrics.snapshotSends.labels({ result: "failed" }).value).toBe(1);
+});

@@ -31,6 +31,14 @@ interface SnapshotSenderParts {
   readonly failed: (error: unknown) => void;
 }
 
+interface Offer {
+  readonly sinceMs: number;
+  /** The last time when any follower fetched a part. */
+  progressMs: number;
+  /** The follower needs no snapshot once it has acknowledged this index; undefined if it has lost only its store. */
+  readonly neededUntil: bigint | undefined;
+}
+
 /**
  * Provides snapshots as leader: creates one when the core needs it, offers it, lets followers fetch it, and drops
  * followers that have stopped fetching. The log is kept from the snapshot's index on while the snapshot is created,
@@ -43,8 +51,8 @@ export class SnapshotSender {
   #retryAtMs = 0;
   /** Until this time, a copy that was not offered yet is kept usable. */
   #freshUntilMs = 0;
-  /** Followers with an offered snapshot, the time of the offer, and the last time when any follower fetched a part. */
-  readonly #offered = new Map<MemberId, { readonly sinceMs: number; progressMs: number }>();
+  /** Followers with an offered snapshot. */
+  readonly #offered = new Map<MemberId, Offer>();
   /**
    * Followers whose transfer has ended, with its time. They install the snapshot, or continue an interrupted transfer
    * after the next offer.
@@ -105,7 +113,7 @@ export class SnapshotSender {
       sent(message.to, false);
       return;
     }
-    this.#isOffered(message.to, clock.nowMs(), description);
+    this.#isOffered(message.to, clock.nowMs(), description, description.snapshot.index);
     offer({ ...offerFrom(message, description), requested: false });
   }
 
@@ -126,12 +134,17 @@ export class SnapshotSender {
     offer({ ...offerFrom({ from: to, to: from, term: term() }, description), requested: true });
   }
 
-  #isOffered(peer: MemberId, nowMs: number, { snapshot, sizeBytes }: SnapshotDescription): void {
+  #isOffered(
+    peer: MemberId,
+    nowMs: number,
+    { snapshot, sizeBytes }: SnapshotDescription,
+    neededUntil?: bigint,
+  ): void {
     const fields = { peer: formatId(peer), index: snapshot.index, bytes: sizeBytes };
     this.#parts.logger.record("snapshot.offered", fields);
     this.#freshUntilMs = 0;
     this.#awaited.delete(peer);
-    this.#offered.set(peer, { sinceMs: nowMs, progressMs: nowMs });
+    this.#offered.set(peer, { sinceMs: nowMs, progressMs: nowMs, neededUntil });
   }
 
   read(snapshotId: string, offset: number): AsyncIterable<SnapshotChunk> | undefined {
@@ -171,8 +184,13 @@ export class SnapshotSender {
   tick(): void {
     const { clock, limits, source, log, logger, metrics, failed, acknowledged } = this.#parts;
     const nowMs = clock.nowMs();
-    for (const [peer, { progressMs }] of this.#offered) {
+    for (const [peer, { progressMs, neededUntil }] of this.#offered) {
       if (nowMs - progressMs < limits.snapshotStalledMs) continue;
+      // The core repeats its offer while a follower flushes the fetched file, and the follower ignores the repetition.
+      if (neededUntil !== undefined && (acknowledged(peer) ?? 0n) >= neededUntil) {
+        this.#ended(peer, true);
+        continue;
+      }
       metrics.snapshotSends.labels({ result: "failed" }).increment();
       logger.record("snapshot.send.failed", { peer: formatId(peer), reason: "no-progress" });
       this.#ended(peer, false);
