@@ -7,6 +7,7 @@ import { Metrics } from "../metrics.ts";
 import { createClientServer } from "../rpc/client-server.ts";
 import { testLimits } from "../rpc/fake-replica.ts";
 import { replicaOf } from "../rpc/member-harness.ts";
+import type { RequestLog } from "../rpc/request-log.ts";
 import { until } from "../rpc/rpc-harness.ts";
 import { openLoneMember } from "../runtime/lone-member-harness.ts";
 import type { RpcLimits } from "../runtime/replica-api.ts";
@@ -31,7 +32,11 @@ export interface EtcdHarness {
 }
 
 export async function startEtcdHarness(
-  options: { readonly limits?: Partial<RpcLimits>; readonly fastPath?: boolean } = {},
+  options: {
+    readonly limits?: Partial<RpcLimits>;
+    readonly fastPath?: boolean;
+    readonly requests?: RequestLog;
+  } = {},
 ): Promise<EtcdHarness> {
   const lone = await openLoneMember({
     support: { clusterVersionSupported: 3 },
@@ -53,6 +58,7 @@ export async function startEtcdHarness(
     metrics,
     listen: { host: "127.0.0.1", port: 0 },
     fastPath: options.fastPath ?? true,
+    requests: options.requests,
   });
   const baseUrl = `http://127.0.0.1:${server.address.port}`;
   const transport = createGrpcTransport({ baseUrl });

@@ -2,8 +2,11 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import type { WatchRequestSchema, WatchResponse } from "@rstore/proto/etcd/rpc";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { ReplicaEvents } from "../events.ts";
+import { RequestLog } from "../rpc/request-log.ts";
 import { until } from "../rpc/rpc-harness.ts";
+import { RequestIntake } from "../runtime/request-intake.ts";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -250,4 +253,17 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     end.abort();
     await observing;
   });
+});
+
+it("Lock and Campaign are not logged as slow, because they wait for other callers", async () => {
+  const slow: unknown[] = [];
+  const log = new ReplicaEvents({ level: "warn", write: (_, { method }) => slow.push(method) });
+  const intake = new RequestIntake({ random: Math.random });
+  const etcd = await startEtcdHarness({ requests: new RequestLog({ intake, log, slowRequestMs: 0 }) });
+  onTestFinished(() => etcd.close());
+  await etcd.election.campaign({ name: bytes("election") });
+  const { key } = await etcd.lock.lock({ name: bytes("lock") });
+  await etcd.lock.unlock({ key });
+  await until(() => slow.length > 0, "a call is logged");
+  expect(slow).toEqual(["v3lockpb.Lock/Unlock"]);
 });

@@ -66,7 +66,8 @@ export const requestMessages = defineMessages({
       index: "of the entry",
     },
     repeats: { everyMs: 1000, by: ["method"] },
-    meaning: "A request took longer than --slow-request-ms.",
+    meaning:
+      "A request took longer than --slow-request-ms. Streams, and Lock and Campaign of the etcd API, are never logged as slow.",
     action:
       "If queuedMs is long: the leader's disk or processor is slow. If replicatedMs is long: see `flush.slow` on a majority, or check the network. On a follower, search for the same request in the leader's log.",
   },

@@ -307,8 +307,8 @@ class Exchange {
     if (this.#counted) return;
     this.#counted = true;
     this.route.metrics.finished(code, performance.now() - this.arrivedMs);
-    const { name, streaming: isStream } = this.route;
-    this.#options.requests.finished(this.#context, name, code, this.arrivedMs, { isStream });
+    const { name, isLong } = this.route;
+    this.#options.requests.finished(this.#context, name, code, this.arrivedMs, { isLong });
   }
 }
 

@@ -257,6 +257,6 @@ class FastStreamCall implements StreamHandler {
     this.#messages?.end();
     this.#drained();
     finished(code, performance.now() - this.#arrivedMs);
-    requests.finished(context, method.name, code, this.#arrivedMs, { isStream: true });
+    requests.finished(context, method.name, code, this.#arrivedMs, { isLong: true });
   }
 }

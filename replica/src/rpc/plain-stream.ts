@@ -127,7 +127,7 @@ class PlainStream {
     const { name, metrics } = this.#method;
     metrics.finished(code, performance.now() - this.#arrivedMs);
     if (request !== undefined) {
-      this.#options.requests.finished(request, name, code, this.#arrivedMs, { isStream: true });
+      this.#options.requests.finished(request, name, code, this.#arrivedMs, { isLong: true });
     }
   }
 }

@@ -29,22 +29,22 @@ export class RequestLog {
   }
 
   /**
-   * `code` is `ok` or a Connect code such as `unavailable`. Streams are never reported as slow, because the caller
-   * determines their duration.
+   * `code` is `ok` or a Connect code such as `unavailable`. Long calls are never reported as slow: the caller determines
+   * the duration of a stream, and Lock and Campaign wait for other callers.
    */
   finished(
     request: RequestContext,
     method: string,
     code: string,
     arrivedMs: number,
-    { isStream = false } = {},
+    { isLong = false } = {},
   ): void {
     request.span?.end(code === "ok" ? undefined : code);
     const { log, slowRequestMs } = this.#options;
     if (log === undefined) return;
     const tookMs = performance.now() - arrivedMs;
     if (log.isDebug) log.record("request.answered", { request: request.id, method, code, tookMs });
-    if (isStream || tookMs < slowRequestMs) return;
+    if (isLong || tookMs < slowRequestMs) return;
     const { proposedMs, appliedMs, index } = request;
     log.record("request.slow", {
       request: request.id,
