@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -10,6 +10,18 @@ type Parts = ConstructorParameters<typeof Housekeeping>[0];
 const electionTimeoutMs = 1000;
 const stallMs = limits.stalledWriteTimeouts * electionTimeoutMs;
 
+/** Member 1 leads, and has stored its log up to index 7 of 9. Members 2 and 3 are voters, and 4 is a learner. */
+function statusWith(...others: { id: bigint; match: bigint; recentActive?: boolean }[]): object {
+  const members = [{ id: 1n, match: 7n }, ...others].map((one) => ({ recentActive: true, ...one }));
+  return {
+    id: 1n,
+    lastIndex: 9n,
+    durableIndex: 7n,
+    members,
+    configuration: { configuration: { voters: [1n, 2n, 3n] } },
+  };
+}
+
 /** The parts for an idle leader, with some replaced by `change`. */
 function idleParts(change: object): Parts {
   return {
@@ -18,6 +30,7 @@ function idleParts(change: object): Parts {
     machine: { durableAppliedIndex: 0n, endHistoryHolds: () => {} },
     compactor: { tick: () => {} },
     clusterVersion: { applied: 1, tick: () => {} },
+    status: () => statusWith({ id: 2n, match: 8n }, { id: 3n, match: 9n }),
     handOver: async () => {},
     writingSinceMs: () => undefined,
     directory: {
@@ -73,6 +86,22 @@ test("a leader with a stalled disk write transfers leadership, and tries again i
     1000 + stallMs,
     1000 + 2 * stallMs,
   ]);
+});
+
+test("a leader with a stalled disk stays if the other voters have not stored its entries either", async () => {
+  const status = () =>
+    statusWith({ id: 2n, match: 8n }, { id: 3n, match: 9n, recentActive: false }, { id: 4n, match: 9n });
+  expect(await handOversUntil(4 * stallMs, { writingSinceMs: () => 0, status })).toEqual([]);
+});
+
+test.each([
+  { firstMatch: 8n, atMs: 2 * stallMs },
+  { firstMatch: 7n, atMs: 5 * stallMs },
+])("a stalled leader waits longer for a voter that was as slow as itself: $firstMatch", async (given) => {
+  const status = vi
+    .fn(() => statusWith({ id: 2n, match: 9n }))
+    .mockReturnValueOnce(statusWith({ id: 2n, match: given.firstMatch }));
+  expect(await handOversUntil(given.atMs, { writingSinceMs: () => 0, status })).toEqual([given.atMs]);
 });
 
 test("a sequence of fast writes is no reason to transfer leadership (B12)", async () => {

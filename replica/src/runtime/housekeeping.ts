@@ -33,6 +33,23 @@ interface HousekeepingParts {
   readonly failed: (error: unknown) => void;
 }
 
+/** A leader whose followers were as slow as itself waits this many times longer before it compares again. */
+const SHARED_STALL_FACTOR = 4;
+
+/**
+ * How far the other voters that answer have stored the log of a leader whose disk is stalled. On shared storage all
+ * disks are slow at once. Another leader would be no faster then, and its election would stop reads and writes for the
+ * time of several disk writes.
+ */
+function otherDisks(status: Status): "done" | "writing" | "as-slow" {
+  const { voters } = status.configuration.configuration;
+  const others = status.members.filter(
+    ({ id, recentActive }) => id !== status.id && recentActive && voters.includes(id),
+  );
+  if (others.length === 0 || others.some(({ match }) => match === status.lastIndex)) return "done";
+  return others.some(({ match }) => match > status.durableIndex) ? "writing" : "as-slow";
+}
+
 /** The periodic work of a member on its log, snapshots and disk. */
 export class Housekeeping {
   readonly #parts: HousekeepingParts;
@@ -90,9 +107,9 @@ export class Housekeeping {
   }
 
   /**
-   * A leader whose disk is stalled transfers its leadership, long before the deadline ends the process (B12). The
-   * number of its writes in progress is bounded, so all writes of clients wait for the disk. Checked at each tick while
-   * a write is in progress.
+   * A leader whose disk is stalled transfers its leadership if another voter has stored its log, long before the
+   * deadline ends the process (B12). The number of its writes in progress is bounded, so all writes of clients wait for
+   * the disk. Checked at each tick while a write is in progress.
    */
   #checkStall(nowMs: number): void {
     const { config, limits, log, isLeader, handOver, writingSinceMs, failed } = this.#parts;
@@ -100,6 +117,9 @@ export class Housekeeping {
     const tookMs = nowMs - (writingSinceMs() ?? nowMs);
     if (tookMs < allowedMs || nowMs < this.#nextStallMs || !isLeader()) return;
     this.#nextStallMs = nowMs + allowedMs;
+    const others = otherDisks(this.#parts.status());
+    if (others === "as-slow") this.#nextStallMs = nowMs + SHARED_STALL_FACTOR * allowedMs;
+    if (others !== "done") return;
     log.record("disk.stalled", { tookMs });
     handOver().catch(failed);
   }
