@@ -371,6 +371,8 @@ describe("the cluster", () => {
     };
     const shown = await rstore(at("--timeout", "2s", "status"));
     expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("use --only") });
+    // The command may run in the right network already, where names don't resolve.
+    expect(shown.stderr).toContain("check DNS and firewalls");
     expect((await rstore(at("status", "--only"))).code).toBe(0);
   });
 

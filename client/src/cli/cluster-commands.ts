@@ -95,7 +95,7 @@ function isMajorityMissing(all: readonly (ReplicaStatus | undefined)[]): boolean
 function noneReached(context: CommandContext, asked: readonly string[]): CliError {
   const learned = asked.some((endpoint) => !context.endpoints.includes(endpoint));
   const advice =
-    "no member is reachable at the address that it advertises: run this command in their network, such as in a pod, or use --only to ask only the given endpoints";
+    "no member is reachable at the address that it advertises: check DNS and firewalls on this machine. From outside their network, such as through a port-forward, use --only to ask only the given endpoints";
   return new CliError(exitCodes.unavailable, learned ? advice : "");
 }
 
