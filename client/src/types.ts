@@ -419,7 +419,7 @@ export interface ReplicaStatus {
   readonly clusterVersionSupported: number;
   /** The members that prevent the next cluster version, with their reasons. Empty if there are none. */
   readonly clusterVersionHeldBackBy: readonly string[];
-  /** The ids of the other voters to which this voter has no connection. Empty if the replica is older than this field. */
+  /** The ids of the other voters to which this member has no connection. Empty if the replica is older than this field. */
   readonly disconnectedVoters: readonly bigint[];
   /** Why the replica refuses writes or is not ready. Empty if it is healthy. */
   readonly problems: readonly string[];

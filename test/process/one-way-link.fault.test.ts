@@ -86,3 +86,18 @@ it("the leader is not removed while the followers can't reach each other, and mo
     return (await rstore(endpoints, "member", "remove", leader.name)).code === 0;
   });
 });
+
+it("a learner reports the voters that it can't connect to, so that it can be checked before its promotion", async () => {
+  const cluster = await clusterForTest(2, { proxied: true });
+  const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
+  const follower = await cluster.follower();
+  const learner = await cluster.addReplica();
+  cluster.links!.refuse(learner.name, follower.name);
+  await rstore(endpoints, "member", "add", "--learner", "--peer-url", learner.advertisedPeerUrl);
+
+  const { memberId } = (await follower.status()).header!;
+  await eventually("the learner names the follower", async () => {
+    const { disconnectedVoters } = await learner.status();
+    return disconnectedVoters.length === 1 && disconnectedVoters[0] === memberId;
+  });
+});

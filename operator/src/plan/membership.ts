@@ -127,8 +127,10 @@ export function changeMembership(
 }
 
 /**
- * Proposes one joint change to these voters. A leader that leaves hands over first. undefined: the present or the new
- * voters have no live majority, now or under any leader that could follow.
+ * Proposes one joint change to these voters. If the change removes the leader, a handover is proposed first.
+ *
+ * A joint change needs a live majority of the present voters and of the new voters. Returns undefined if one of these
+ * majorities is missing, or if the leader leaves and no successor has connections to both of them.
  */
 export function proposeVoters(view: View, voters: readonly MemberId[], reason: string): Proposal | undefined {
   const current = view.voters.map(({ id }) => id);
@@ -152,8 +154,11 @@ export function proposeVoters(view: View, voters: readonly MemberId[], reason: s
 }
 
 /** The followers that have connections to a majority of the voters while the process of the leader is down. */
-export function successorsOf(view: View, leader: MemberId): readonly MemberId[] {
-  const voters = view.voters.map(({ id }) => id);
+export function successorsOf(
+  view: View,
+  leader: MemberId,
+  voters: readonly MemberId[] = view.voters.map(({ id }) => id),
+): readonly MemberId[] {
   return voters.filter(
     (id) => id !== leader && view.live.has(id) && canLose(voters, liveUnder(view, id), leader),
   );

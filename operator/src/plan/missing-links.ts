@@ -14,24 +14,28 @@ const DIAL_POLL_SECONDS = 2;
 type Link = readonly [ConfiguredMember, ConfiguredMember];
 
 /**
- * Pairs of live voters that have no connection to each other. The leader hears from both, so the store serves: followers need
+ * Pairs of live members that have no connection to each other. The leader hears from both, so the store serves: followers need
  * each other only in an election. Replicas before 0.2.0 don't report their connections.
  */
-export function missingLinks(view: View): readonly Link[] {
-  const live = view.voters.filter(({ id }) => view.live.has(id));
-  const lacks = (from: ConfiguredMember, to: ConfiguredMember): boolean => {
-    const report = view.slot(view.slotOf(from.id) ?? -1)?.report;
-    return report?.kind === "member" && report.disconnectedVoters?.includes(to.id) === true;
-  };
+export function missingLinks(view: View, members = view.voters): readonly Link[] {
+  const live = members.filter(({ id }) => view.live.has(id));
   return live.flatMap((a, at) =>
-    live.slice(at + 1).flatMap((b): Link[] => (lacks(a, b) || lacks(b, a) ? [[a, b]] : [])),
+    live.slice(at + 1).flatMap((b): Link[] => (isCut(view, a.id, b.id) ? [[a, b]] : [])),
   );
 }
 
 /** The members that would be live if this member were the leader. */
 export function liveUnder(view: View, leader: MemberId): ReadonlySet<MemberId> {
-  const cut = cutOffFrom(missingLinks(view), leader);
-  return new Set([...view.live].filter((id) => !cut.includes(id)));
+  return new Set([...view.live].filter((id) => !isCut(view, leader, id)));
+}
+
+/** Whether one of the two members reports that it has no connection to the other. */
+function isCut(view: View, a: MemberId, b: MemberId): boolean {
+  const lacks = (from: MemberId, to: MemberId): boolean => {
+    const report = view.slot(view.slotOf(from) ?? -1)?.report;
+    return report?.kind === "member" && report.disconnectedVoters?.includes(to) === true;
+  };
+  return lacks(a, b) || lacks(b, a);
 }
 
 function cutOffFrom(links: readonly Link[], id: MemberId): readonly MemberId[] {
@@ -57,9 +61,14 @@ export function lossesWithSuccessor(view: View): number {
   return Math.max(0, voters.length - largestStuck - 1);
 }
 
+/** The missing connections of voters and learners. */
+export function allMissingLinks(view: View): readonly Link[] {
+  return missingLinks(view, [...view.voters, ...view.learners]);
+}
+
 /** What a step that ends the leader waits for. It follows the word "until". */
 export function describeNoSuccessor(view: View): string {
-  return `another voter can lead: ${describeLinks(missingLinks(view))}`;
+  return `another voter can lead: ${describeLinks(allMissingLinks(view))}`;
 }
 
 /** The missing connections, except those of members that have just started, joined or stopped answering. */
@@ -88,6 +97,6 @@ function isSteady(view: View, id: MemberId): boolean {
   return now - changedAt >= DIAL_GRACE_SECONDS * 1_000;
 }
 
-function describeLinks(links: readonly Link[]): string {
+export function describeLinks(links: readonly Link[]): string {
   return links.map(([a, b]) => `there is no connection between ${a.name} and ${b.name}`).join(", and ");
 }

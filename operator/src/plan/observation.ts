@@ -163,7 +163,7 @@ export type Report =
       readonly refused?: boolean;
       /** What is full. As a leader the replica refuses puts. */
       readonly full?: "quota" | "disk";
-      /** The other voters to which this voter has no connection, also those that are down. */
+      /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */
       readonly logEnd?: LogEnd;

@@ -7,7 +7,7 @@ import {
   proposeVoters,
   slotsWithoutVoter,
 } from "./membership.ts";
-import { describeNoSuccessor, missingLinks } from "./missing-links.ts";
+import { allMissingLinks, describeNoSuccessor } from "./missing-links.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
 import { counted, isDiskGoing, type View } from "./view.ts";
@@ -35,7 +35,7 @@ export function planScaleIn(goal: Goal): Outcome {
   }
   const waits = `the scale-in to ${counted(goal.wanted, "replica")} waits until`;
   const isLeaderLeaving = victims.some((id) => id === view.configuration?.leader);
-  if (isSafe && isLeaderLeaving && missingLinks(view).length > 0) {
+  if (isSafe && isLeaderLeaving && allMissingLinks(view).length > 0) {
     return { findings: [trouble("ScaleInWaits", `${waits} ${describeNoSuccessor(view)}`)] };
   }
   const dead = rest.filter((id) => !view.live.has(id));

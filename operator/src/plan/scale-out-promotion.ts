@@ -6,9 +6,12 @@ import {
   newcomerAt,
   proposeVoters,
   slotsWithoutVoter,
+  successorsOf,
 } from "./membership.ts";
+import { allMissingLinks, describeLinks } from "./missing-links.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
+import type { View } from "./view.ts";
 
 /**
  * Promotes newcomers in one joint change. Those in slots below `grownFrom` fill a gap and do not wait for those that
@@ -39,11 +42,26 @@ function promote(goal: Goal, slots: readonly number[]): Outcome {
     const message = `new members are catching up: ${describeSlots(view, waiting)}`;
     return { findings: [progress("CatchingUp", message)] };
   }
+  const voters = [...view.voters.map(({ id }) => id), ...ready];
+  if (losesLastSuccessor(view, voters)) {
+    const message = `new members get no vote yet, because the larger store could elect no new leader: ${describeLinks(allMissingLinks(view))}`;
+    return { findings: [progress("CatchingUp", message)] };
+  }
   const reason = `promote to voters: ${describeMembers(view, ready)}`;
-  const proposal = proposeVoters(view, [...view.voters.map(({ id }) => id), ...ready], reason);
+  const proposal = proposeVoters(view, voters, reason);
   const finding =
     proposal === undefined
       ? trouble("QuorumAtRisk", `${reason}. This has to wait: too few members are alive`)
       : progress("ChangingMembers", reason);
   return { proposal, findings: [finding] };
+}
+
+/**
+ * Whether the store could elect a new leader now, but not with these voters. More voters need a larger majority, and
+ * newcomers that reach only the leader don't contribute to it.
+ */
+function losesLastSuccessor(view: View, voters: readonly MemberId[]): boolean {
+  const leader = view.configuration?.leader;
+  if (leader === undefined) return false;
+  return successorsOf(view, leader).length > 0 && successorsOf(view, leader, voters).length === 0;
 }

@@ -57,7 +57,7 @@ function continueGrowth(view: View, record: ScaleOutStatus): Growth {
   const retryAt = millisecondsFromTimestamp(record.retryTime);
   if (retryAt !== undefined) {
     if (now >= retryAt) return beginGrowth(view, record.from, record.givenUp);
-    const message = `the scale-out to ${record.target} replicas was given up, since new members did not catch up in time. It is retried at ${record.retryTime}, or when spec is edited`;
+    const message = `the scale-out to ${record.target} replicas was given up, since new members did not catch up and connect to the voters in time. It is retried at ${record.retryTime}, or when spec is edited`;
     const findings = [trouble("ScaleOutGivenUp", message)];
     return { wanted: record.from, record, findings, wakeAt: retryAt };
   }
@@ -80,7 +80,7 @@ function giveUp(view: View, record: ScaleOutStatus): Growth {
   const delaySeconds = Math.min(RETRY_AT_MOST_SECONDS, RETRY_AFTER_SECONDS * 2 ** record.givenUp);
   const retryTime = timestampFromMilliseconds(now + delaySeconds * 1_000);
   const scaleOut = { ...record, givenUp: record.givenUp + 1, retryTime };
-  const reason = `new members did not catch up within ${spec.catchUpDeadlineSeconds} s and are removed. The scale-out is retried in ${delaySeconds} s, or when spec is edited`;
+  const reason = `new members did not catch up and connect to the voters within ${spec.catchUpDeadlineSeconds} s and are removed. The scale-out is retried in ${delaySeconds} s, or when spec is edited`;
   return {
     wanted: record.from,
     record: scaleOut,

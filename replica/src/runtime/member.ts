@@ -217,10 +217,11 @@ export class Member {
     );
   }
 
-  /** The other voters to which this voter has no connection. Followers need each other only in an election. */
+  /** The other voters to which this voter or learner has no connection. Followers need each other only in an election. */
   get disconnectedVoters(): MemberId[] {
-    const { voters } = this.node.configuration.configuration;
-    return voters.includes(this.id) ? voters.filter((id) => this.#parts.transport.isDisconnected(id)) : [];
+    const { voters, learners } = this.node.configuration.configuration;
+    if (!voters.includes(this.id) && !learners.includes(this.id)) return [];
+    return voters.filter((id) => this.#parts.transport.isDisconnected(id));
   }
 
   get #leaderContact(): LeaderContact {

@@ -188,7 +188,7 @@ export interface ReplicaStatus {
   readonly clusterVersionSupported: number;
   /** The members that prevent the next cluster version that this replica supports, with the reasons. */
   readonly clusterVersionHeldBackBy: readonly string[];
-  /** The other voters to which this voter has no connection. */
+  /** The other voters to which this member has no connection. */
   readonly disconnectedVoters: readonly bigint[];
 }
 

@@ -65,8 +65,9 @@ const progressing = {
   },
   ScalingIn: { meaning: "The members in the highest slots are losing their votes." },
   CatchingUp: {
-    meaning: "New members are receiving the data.",
-    action: "If it lasts: check that the newcomer's pod runs and that its disk is fast enough.",
+    meaning: "New members are receiving the data, or connecting to the voters.",
+    action:
+      "If it lasts: check that the newcomer's pod runs and that its disk is fast enough. If the message names missing connections, see [RstoreMembersDisconnected](../runbooks/replicas.md#rstoremembersdisconnected).",
   },
   ChangingMembers: {
     meaning: "A change of the configuration is being proposed or committed.",
@@ -322,7 +323,7 @@ const degraded = {
   },
   ScaleOutGivenUp: {
     meaning:
-      "New members did not catch up before the deadline and were removed. The operator tries again later.",
+      "New members did not catch up and connect to the voters before the deadline, and were removed. The operator tries again later.",
     action:
       "Find out why (disk, network, amount of data), or raise `spec.catchUpDeadlineSeconds`. Any edit of the spec starts the next attempt at once.",
   },

@@ -337,3 +337,70 @@ given:
 steps: []
 conditions:
   Degraded: "True QuorumAtRisk: the volume of slot 2 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod until another voter can lead: there is no connection between store-0 and store-1; there is no connection between store-0 and store-1, so the store may elect no leader if a member stops: check firewalls, DNS and certificates for the peer ports"
+---
+title: "newcomers that reach only the leader are not promoted, because the store could then elect no other leader"
+given:
+  spec: { replicas: 5 }
+  status: { scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a b c, learners: d e, leader: c }
+  budget: { minAvailable: 2, voters: [ 0, 1, 2 ] }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: member d, disconnected: a b }
+    - { says: member e, disconnected: a b }
+steps: []
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 5 replicas; new members get no vote yet, because the larger store could elect no new leader: there is no connection between store-0 and store-3, and there is no connection between store-0 and store-4, and there is no connection between store-1 and store-3, and there is no connection between store-1 and store-4"
+---
+title: "newcomers are promoted if a follower reaches a majority of the new voters"
+given:
+  spec: { replicas: 5 }
+  status: { scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a b c, learners: d e, leader: c }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: member d, disconnected: a b }
+    - { says: member e, disconnected: a }
+steps:
+  - "latch ChangeMembership a b c d e @10 # promote to voters: d (slot 3), e (slot 4)"
+  - "changeMembership @10 voters a b c d e # promote to voters: d (slot 3), e (slot 4)"
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 5 replicas; promote to voters: d (slot 3), e (slot 4)"
+---
+title: "newcomers that lack connections are promoted if the store has no successor without them either"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3 }
+  configuration: { voters: a b, learners: c, leader: a }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c, disconnected: b }
+steps:
+  - "latch ChangeMembership a b c @10 # promote to voters: c (slot 2)"
+  - "changeMembership @10 voters a b c # promote to voters: c (slot 2)"
+conditions:
+  Progressing: "True ChangingMembers: promote to voters: c (slot 2)"
+  Degraded: "True MembersMissing: 2 of 3 members: new ones are being added"
+---
+title: "a lost member is replaced by a newcomer that reaches only the leader"
+given:
+  configuration: { voters: a b c, learners: d, leader: a, dead: c }
+  budget: 4
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member d, disconnected: b c }
+steps:
+  - "latch ChangeMembership a b d @10 # replace c by d (slot 2)"
+  - "changeMembership @10 voters a b d # replace c by d (slot 2)"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Replacing: replace c by d (slot 2)"
+  Degraded: "True Replacing: replace c by d (slot 2)"

@@ -178,11 +178,11 @@ given:
   status: { scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
   configuration: { voters: a b c, learners: d e, behind: e }
 steps:
-  - 'recordScaleOut {"generation":1,"target":5,"from":3,"startedTime":"1970-01-01T02:45:00.000Z","givenUp":1,"keptClaims":[],"retryTime":"1970-01-01T03:05:01.000Z"} # new members did not catch up within 600 s and are removed. The scale-out is retried in 600 s, or when spec is edited'
+  - 'recordScaleOut {"generation":1,"target":5,"from":3,"startedTime":"1970-01-01T02:45:00.000Z","givenUp":1,"keptClaims":[],"retryTime":"1970-01-01T03:05:01.000Z"} # new members did not catch up and connect to the voters within 600 s and are removed. The scale-out is retried in 600 s, or when spec is edited'
   - "changeMembership @10 voters a b c # remove learners that are lost or not wanted: d (slot 3), e (slot 4)"
 conditions:
   Progressing: "True ChangingMembers: remove learners that are lost or not wanted: d (slot 3), e (slot 4)"
-  Degraded: "True ScaleOutGivenUp: new members did not catch up within 600 s and are removed. The scale-out is retried in 600 s, or when spec is edited"
+  Degraded: "True ScaleOutGivenUp: new members did not catch up and connect to the voters within 600 s and are removed. The scale-out is retried in 600 s, or when spec is edited"
 ---
 title: "a new store keeps the learners that have the only other copies of its data, however late another one is"
 given:
@@ -228,11 +228,11 @@ given:
     - { says: member d }
     - { says: silent 600, replica: Unschedulable }
 steps:
-  - 'recordScaleOut {"generation":1,"target":5,"from":3,"startedTime":"1970-01-01T02:45:00.000Z","givenUp":3,"keptClaims":[],"retryTime":"1970-01-01T03:35:01.000Z"} # new members did not catch up within 600 s and are removed. The scale-out is retried in 2400 s, or when spec is edited'
+  - 'recordScaleOut {"generation":1,"target":5,"from":3,"startedTime":"1970-01-01T02:45:00.000Z","givenUp":3,"keptClaims":[],"retryTime":"1970-01-01T03:35:01.000Z"} # new members did not catch up and connect to the voters within 600 s and are removed. The scale-out is retried in 2400 s, or when spec is edited'
   - "changeMembership @10 voters a b c # remove learners that are lost or not wanted: d (slot 3)"
 conditions:
   Progressing: "True ChangingMembers: remove learners that are lost or not wanted: d (slot 3); there are no members in slot 4 and above"
-  Degraded: "True ScaleOutGivenUp: new members did not catch up within 600 s and are removed. The scale-out is retried in 2400 s, or when spec is edited"
+  Degraded: "True ScaleOutGivenUp: new members did not catch up and connect to the voters within 600 s and are removed. The scale-out is retried in 2400 s, or when spec is edited"
 ---
 title: "given up: the processes of newcomers are ended"
 given:
@@ -250,7 +250,7 @@ steps:
   - "stopSlots from 3 # there are no members in slot 3 and above"
 conditions:
   Progressing: "True StoppingReplicas: there are no members in slot 3 and above"
-  Degraded: "True ScaleOutGivenUp: the scale-out to 5 replicas was given up, since new members did not catch up in time. It is retried at 1970-01-01T03:00:00.000Z, or when spec is edited"
+  Degraded: "True ScaleOutGivenUp: the scale-out to 5 replicas was given up, since new members did not catch up and connect to the voters in time. It is retried at 1970-01-01T03:00:00.000Z, or when spec is edited"
 ---
 title: "given up: the claim of a newcomer is deleted in spite of Retain, and the older one is kept"
 given:
@@ -268,7 +268,7 @@ steps:
   - "deleteClaim 4 claim-4 # the volume in slot 4 belongs to a new member that never became a voter"
 conditions:
   Progressing: "True DeletingClaims: the volume in slot 4 belongs to a new member that never became a voter"
-  Degraded: "True ScaleOutGivenUp: the scale-out to 5 replicas was given up, since new members did not catch up in time. It is retried at 1970-01-01T03:00:00.000Z, or when spec is edited"
+  Degraded: "True ScaleOutGivenUp: the scale-out to 5 replicas was given up, since new members did not catch up and connect to the voters in time. It is retried at 1970-01-01T03:00:00.000Z, or when spec is edited"
 ---
 title: "given up: the scale-out is retried after the delay"
 given:

@@ -174,7 +174,7 @@ export declare type StatusResponse = Message<"rstore.v1.StatusResponse"> & {
   hasRoom: boolean;
 
   /**
-   * The other voters to which this voter has no connection, because they are down or can't be reached from here.
+   * The other voters to which this member has no connection, because they are down or can't be reached from here.
    *
    * @generated from field: repeated fixed64 disconnected_voters = 26;
    */
