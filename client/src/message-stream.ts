@@ -12,7 +12,7 @@ import { concatBytes, textFrom } from "./bytes.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { nextRequestId } from "./request-id.ts";
-import type { StreamedAnswer } from "./transport.ts";
+import type { StreamedAnswer, StreamOptions } from "./transport.ts";
 
 /**
  * Each frame has one byte of flags, four bytes of length, and the message:
@@ -34,23 +34,42 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const body = framed(encode(method.input, create(method.input, request)));
+  let mayRepeat = true;
+  for (;;) {
+    const options = { requestId: nextRequestId(), signal, canFailOver };
+    let end: Uint8Array | undefined;
+    for await (const { flag, message } of frames(await open(endpoint, path, body, options), endpoint.url)) {
+      if ((flag & flags.end) !== 0) {
+        end = message;
+        break;
+      }
+      mayRepeat = false;
+      yield fromBinary(method.output, message);
+    }
+    if (end === undefined) throw broken(endpoint.url, "ended a stream without a final frame");
+    const error = errorAtEnd(end);
+    if (error === undefined) return;
+    const renewable = withoutLogin(error, endpoint);
+    if (renewable === undefined || !mayRepeat) throw renewable ?? error;
+    // The new login must come from this replica. After a restore, the next endpoint may be a member of the old cluster,
+    // whose tokens this replica would refuse again and again.
+    mayRepeat = false;
+  }
+}
+
+async function open(
+  { connection, url }: Endpoint,
+  path: string,
+  body: Uint8Array,
+  options: StreamOptions,
+): Promise<StreamedAnswer["chunks"]> {
   // A socket that is connecting, or that waits for a login, does not keep the process running.
   const waiting = setInterval(() => {}, 60_000);
-  const options = { requestId: nextRequestId(), signal, canFailOver };
-  const answer = await endpoint.connection.stream(path, body, options).finally(() => clearInterval(waiting));
+  const answer = await connection.stream(path, body, options).finally(() => clearInterval(waiting));
   if (answer.status !== 200 || !answer.contentType.startsWith("application/connect+proto")) {
-    throw await refusal(answer, endpoint.url);
+    throw await refusal(answer, url);
   }
-  for await (const { flag, message } of frames(answer.chunks, endpoint.url)) {
-    if ((flag & flags.end) === 0) {
-      yield fromBinary(method.output, message);
-      continue;
-    }
-    const error = errorAtEnd(message);
-    if (error !== undefined) throw withoutLogin(error, endpoint) ?? error;
-    return;
-  }
-  throw broken(endpoint.url, "ended a stream without a final frame");
+  return answer.chunks;
 }
 
 /** The stream may be opened again at once if its login has ended and the client can log in again. */
