@@ -18,6 +18,8 @@ class Source {
   revision = 10;
   users = "alice";
   leases = [{ id: 1n, ttlMs: 600_000 }];
+  /** Leases that exist only while a full copy is read. */
+  leasesInCopies: typeof this.leases = [];
   reads = 0;
   /** How far the clock of the answering member is ahead. */
   aheadMs = 0;
@@ -39,7 +41,8 @@ class Source {
     yield message({ part: { case: "section", value: users } });
     // The remaining time differs in each answer, as in a real store.
     const remainingMs = ++this.reads;
-    const data = encodeLeases(this.leases.map((lease) => ({ ...lease, remainingMs })));
+    const leases = afterRevision === 0n ? [...this.leases, ...this.leasesInCopies] : this.leases;
+    const data = encodeLeases(leases.map((lease) => ({ ...lease, remainingMs })));
     yield message({ part: { case: "section", value: { kind: sectionKinds.leases, data } } });
     if (afterRevision === 0n) {
       this.copiesBegun++;
@@ -166,9 +169,9 @@ it("increments continue while a full copy is written", async () => {
   source.revision = 11;
   await eventually(() => expect(target.names).toEqual(["5-10", "10-11"]));
   release();
-  await eventually(() => expect(target.names).toContain("0-10"));
+  await eventually(() => expect(target.names).toEqual(["5-10", "10-11", "0-10", "11-11"]));
   source.revision = 12;
-  await eventually(() => expect(target.names).toEqual(["5-10", "10-11", "0-10", "11-12"]));
+  await eventually(() => expect(target.names.slice(4)).toEqual(["11-12"]));
 });
 
 it("an increment is written when only users have changed, and nothing without changes", async () => {
@@ -198,6 +201,15 @@ it.each([
   expect(target.names).toEqual(["0-10", "10-10"]);
   source.leases = leases;
   await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10"]));
+});
+
+it("an increment is written when a lease without keys has ended that only the full copy has", async () => {
+  const source = new Source();
+  const { target } = await follow(source, 3_600_000, undefined, { checkEveryMs: 1 });
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  source.leasesInCopies = [{ id: 2n, ttlMs: 600_000 }];
+  await target.delete("0-10");
+  await eventually(() => expect(target.names).toEqual(["10-10", "0-10", "10-10"]));
 });
 
 it("a full copy follows when the last backup is gone, because increments would lead to nothing", async () => {
@@ -431,4 +443,26 @@ it("gives backups of one revision rising times, although a clock was ahead", asy
   await eventually(() => expect(target.names).toHaveLength(3));
   expect(target.entries[2]!.timeMs).toBe(target.entries[1]!.timeMs + 1);
   expect(said.join()).toContain("check the clocks of the members");
+});
+
+it("continues the times of increments that were written during a full copy, although a clock was ahead", async () => {
+  const source = new Source();
+  source.revision = 5;
+  // The last backup before this process has the present time, so it is an hour ahead of the member.
+  source.aheadMs = -3_600_000;
+  let release = (): void => {};
+  source.copies = new Promise((resolve) => {
+    release = resolve;
+  });
+  const { target } = await follow(source, 3_600_000, 0);
+  await eventually(() => expect([target.names, source.copiesBegun]).toEqual([["5-5"], 1]));
+  for (const [index, users] of ["bob", "carol", "dave"].entries()) {
+    source.users = users;
+    await eventually(() => expect(target.names).toHaveLength(index + 2));
+  }
+  release();
+  await eventually(() => expect(target.names).toContain("0-5"));
+  source.users = "";
+  await eventually(() => expect(target.names.length).toBeGreaterThan(5));
+  expect(target.entries[5]!.timeMs).toBeGreaterThan(target.entries[3]!.timeMs);
 });

@@ -10,7 +10,7 @@ import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup
 import type { FollowState } from "./follow-state.ts";
 import { isIntact } from "./is-intact.ts";
 import { keptSince, outdated } from "./outdated.ts";
-import { backupsOf, newestReached } from "./plan-restore.ts";
+import { backupsOf, isFurther, newestReached } from "./plan-restore.ts";
 import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
@@ -58,8 +58,10 @@ export class Follower {
   #copying: Promise<void> | undefined;
   /** Whether a backup before the last one is missing. The next full copy resets this. */
   #hasGap = false;
-  /** The hash of the last increment's sections, such as users, roles and leases. It omits keys. */
-  #digest = "";
+  /** The digest of the last increment's users, roles and leases, and how many full copies were complete when it began. */
+  #saved: { readonly digest: string; readonly copies: number } | undefined;
+  /** How many full copies this process has completed. */
+  #copies = 0;
   /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
   readonly #reportedMs = new Map<string, number>();
   readonly #stall: StallTimer;
@@ -175,9 +177,10 @@ export class Follower {
     state.copied();
     this.#hasGap = false;
     this.#copyDueMs = dueMs;
-    // Increments that were written meanwhile may lead further.
+    this.#copies++;
+    // Increments that were written meanwhile may lead further, also at the same revision.
     const last = this.#last;
-    const leadsFurther = last?.clusterId === copy.clusterId && last.revision > copy.revision;
+    const leadsFurther = last?.clusterId === copy.clusterId && isFurther(last, copy, {});
     if (!leadsFurther) {
       this.#last = copy;
       state.reached(copy, copy.timeMs);
@@ -200,18 +203,21 @@ export class Follower {
       return undefined;
     }
     const isOld = Date.now() - after.timeMs >= QUIET_MAX_MS;
-    let digest = this.#digest;
+    const copies = this.#copies;
+    // A full copy may have other leases than the increment before it, so an increment follows each full copy.
+    const savedDigest = this.#saved?.copies === copies ? this.#saved.digest : undefined;
+    let digest = "";
     let isQuiet = false;
     const news = unlessQuiet(readParts(this.#client, options), (found, hasChanges) => {
       digest = found;
-      isQuiet = !hasChanges && found === this.#digest && !isOld;
+      isQuiet = !hasChanges && found === savedDigest && !isOld;
       return !isQuiet;
     });
     try {
       const entry = await writeBackup(news, this.#target, options);
       if (isQuiet) return "quiet";
       if (entry === undefined) throw new BackupError("the replica ended the backup before it was complete");
-      this.#digest = digest;
+      this.#saved = { digest, copies };
       return entry;
     } catch (error) {
       if (!needsFullCopy(error)) throw error;
@@ -278,7 +284,11 @@ async function waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
   } while (!signal.aborted && performance.now() < dueMs);
 }
 
-/** Passes on nothing if `isNeeded` returns false for the digest of the state without keys. */
+/**
+ * Yields the parts of an increment, or no parts if the increment is not needed. The sections with users, roles and leases
+ * come first, and are held back until the first change of a key or the end arrives. `isNeeded` then gets the digest of
+ * these sections, and whether any key has changed.
+ */
 async function* unlessQuiet(
   parts: AsyncIterable<BackupPart>,
   isNeeded: (digest: string, hasChanges: boolean) => boolean,

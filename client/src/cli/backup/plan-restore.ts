@@ -149,7 +149,7 @@ function followFrom(full: BackupEntry, entries: readonly BackupEntry[], goal: Go
 }
 
 /** Of equal revisions, the last one before the time of the goal leads furthest, and then the first one after it. */
-function isFurther(
+export function isFurther(
   entry: BackupEntry,
   than: BackupEntry,
   { timeMs: wantedMs = Number.POSITIVE_INFINITY }: Goal,
