@@ -4,7 +4,7 @@ import { plural } from "../plural.ts";
 import { entryJson } from "./create-command.ts";
 import { isIntact } from "./is-intact.ts";
 import { neededBy } from "./needed-by.ts";
-import { keptSince, outdated } from "./outdated.ts";
+import { futureWarning, keptSince, outdated } from "./outdated.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
 
@@ -24,6 +24,8 @@ export async function deleteBackups(
   }
   const target = await openTarget(context.io, place);
   const entries = await target.list();
+  const warning = keep === undefined ? undefined : futureWarning(entries);
+  if (warning !== undefined) context.progress(warning);
   const isUsable = (copy: BackupEntry) => isIntact(target, copy, { say: (line) => context.progress(line) });
   const chosen =
     keep === undefined ? named(entries, names) : await outdated(entries, keptSince(entries, keep), isUsable);

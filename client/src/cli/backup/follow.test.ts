@@ -330,6 +330,14 @@ it("old backups are deleted, except those of other clusters in the same place", 
   );
 });
 
+it("a backup with a time in the future is reported, because it keeps all later ones", async () => {
+  const target = new MemoryTarget();
+  const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision: 1, bytes: 1 };
+  target.entries.push({ ...copy, name: "ahead", timeMs: Date.now() + 86_400_000 });
+  const { said } = await follow(new Source(), 3_600_000, undefined, { target, keepMs: 60_000 });
+  await eventually(() => expect(said.join()).toContain("ahead has a time in the future"));
+});
+
 it("the copy before a damaged one is not deleted", async () => {
   const target = new MemoryTarget();
   for (const revision of [1, 2, 3]) {

@@ -9,7 +9,7 @@ import { BackupError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
 import { isIntact } from "./is-intact.ts";
-import { keptSince, outdated } from "./outdated.ts";
+import { futureWarning, keptSince, outdated } from "./outdated.ts";
 import { backupsOf, isFurther, newestReached } from "./plan-restore.ts";
 import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -237,6 +237,8 @@ export class Follower {
     state.listed(entries);
     if (keepMs === undefined) return;
     const own = entries.filter(({ clusterId }) => clusterId === this.#last?.clusterId);
+    const warning = futureWarning(own);
+    if (warning !== undefined) this.#sayRarely(warning);
     const check = { say: (line: string) => this.#sayRarely(line), progress: () => this.#stall.progressed() };
     const isUsable = (copy: BackupEntry) => isIntact(this.#target, copy, check);
     const leaving = [...(await outdated(own, keptSince(own, keepMs), isUsable))];

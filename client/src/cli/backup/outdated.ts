@@ -1,5 +1,8 @@
 import type { BackupEntry } from "./targets/backup-name.ts";
 
+/** A backup that is ahead by less than this hardly delays the deletion of others. */
+const AHEAD_MAX_MS = 3_600_000;
+
 /**
  * The beginning of the time to keep. It ends with the newest backup, so a clock that has gone forward deletes nothing, and
  * neither does a time without new backups.
@@ -35,6 +38,16 @@ export async function outdated(
     const base = bases.get(entry.clusterId);
     return base !== undefined && compare(entry, base) < 0;
   });
+}
+
+/**
+ * A warning if a backup has a time in the future, because `outdated` keeps everything after it. The time is not ignored:
+ * this machine's clock may be the wrong one.
+ */
+export function futureWarning(entries: readonly BackupEntry[], nowMs = Date.now()): string | undefined {
+  const [first] = entries.filter(({ timeMs }) => timeMs > nowMs + AHEAD_MAX_MS).sort(compare);
+  if (first === undefined) return undefined;
+  return `${first.name} has a time in the future, so --keep deletes no later backup of its cluster. Check the clocks of this machine and of the members. If the backup's time is wrong, make a new full copy, and remove the backups with future times and their increments with \`rstore backup delete\``;
 }
 
 /** Backups of the same revision can differ in their users and roles. A full copy replaces an increment of its time. */
