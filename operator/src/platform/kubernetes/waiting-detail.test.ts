@@ -141,6 +141,14 @@ describe("the message for a process that does not run", () => {
     expect(detailOf({ state: backOff, lastState: { terminated } })).toBe(`it ended with exit code 64${said}`);
   });
 
+  it.each([
+    [137, "it was killed (exit code 137), such as after a failed probe: see the events of the pod"],
+    [139, "it was ended by a signal (exit code 139), after this log line: is follower in term 6"],
+  ])("does not give the last log line as the cause of exit code %i", (exitCode, detail) => {
+    const terminated = { exitCode, message: '{"msg":"is follower in term 6"}' };
+    expect(detailOf({ state: backOff, lastState: { terminated } })).toBe(detail);
+  });
+
   it("has the kubelet's reason, cut at a limit", () => {
     const message = `secret "x" not found ${"y".repeat(1000)}`;
     const state = { waiting: { reason: "CreateContainerConfigError", message } };

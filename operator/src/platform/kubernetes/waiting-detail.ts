@@ -111,6 +111,12 @@ function imageWords(state: V1ContainerState | undefined, image = "?"): string {
   return why === "" ? image : `${image}: ${cut(why)}`;
 }
 
+/** The exit code of a process that a signal has ended is this number plus that of the signal. */
+const signalExitBase = 128;
+/** Runtimes also report 255, for a container whose end they did not see. */
+const signalMax = 64;
+const killedExitCode = signalExitBase + 9;
+
 function crashWords(pod: V1Pod): string | undefined {
   const { name, state, lastState } = replicaStatus(pod) ?? {};
   const ended = state?.terminated === undefined ? lastState : state;
@@ -120,7 +126,17 @@ function crashWords(pod: V1Pod): string | undefined {
   const missing = message?.match(/^error: unknown command '(backup|restore|recover)'/m)?.[1];
   if (missing !== undefined) return oldImageWords(missing);
   const said = lastWords(message);
+  if (exitCode > signalExitBase && exitCode <= signalExitBase + signalMax) return signalWords(exitCode, said);
   return `it ended with exit code ${exitCode}${said === undefined ? "" : `: ${said}${optionAdvice(said, name)}`}`;
+}
+
+/** A process that a signal ends logs no cause, so its last line is usually about something else. */
+function signalWords(exitCode: number, said: string | undefined): string {
+  if (exitCode === killedExitCode) {
+    return `it was killed (exit code ${exitCode}), such as after a failed probe: see the events of the pod`;
+  }
+  const ended = `it was ended by a signal (exit code ${exitCode})`;
+  return said === undefined ? ended : `${ended}, after this log line: ${said}`;
 }
 
 /** Backups, restores and recoveries run in the image of the replicas, and that of 0.1.0 has none of these commands. */
