@@ -42,3 +42,61 @@ test("a lease that ended before its grant was answered is replaced by another", 
 test("the timeout of a call includes the leases that ended meanwhile", async () => {
   await expect(leases([1n, 2n, 3n, 4n]).grant({ ttlMs: 4_000 })).rejects.toThrow("too late");
 });
+
+interface Attempt {
+  readonly timeoutMs: number;
+  readonly pick: (nowMs: number) => string;
+}
+
+/** Grants leases of 9 s. `answerAfterMs` returns the time that a member needs for a renewal, which fails at its timeout. */
+function slowCluster(answerAfterMs: (member: string) => number) {
+  const attempts: Attempt[] = [];
+  const unary = async ({ name }: { name: string }, _: unknown, attempt: Attempt) => {
+    if (name !== "KeepAlive") return { lease: 1n, ttlMs: 9_000n };
+    attempts.push(attempt);
+    const neededMs = answerAfterMs(attempt.pick(0));
+    // The timers are fake, so the answer comes when the test advances the clock.
+    const answered = Promise.withResolvers<void>();
+    setTimeout(answered.resolve, Math.min(neededMs, attempt.timeoutMs));
+    await answered.promise;
+    if (neededMs > attempt.timeoutMs) throw new Error("too late");
+    return { ttlMs: [9_000n] };
+  };
+  const endpoints = { forLeader: () => "leader", otherThan: () => "follower" };
+  const calls = { unary, endpoints, limits: { timeoutMs: 5_000 }, closed: new AbortController().signal };
+  return { attempts, leases: new Leases(calls as unknown as Calls) };
+}
+
+test.each([0, 3_500, 5_800])("a lease of 9 s lives by one renewal in 3 s if each takes %d ms", async (ms) => {
+  const { attempts, leases } = slowCluster(() => ms);
+  const lease = await leases.grant({});
+  await vi.advanceTimersByTimeAsync(92_000);
+  expect(lease.signal.aborted).toBe(false);
+  expect(attempts).toHaveLength(30);
+});
+
+test("a renewal goes to another member while the leader has not answered the previous one", async () => {
+  const { leases } = slowCluster((member) => (member === "leader" ? Number.POSITIVE_INFINITY : 10));
+  const lease = await leases.grant({});
+  await vi.advanceTimersByTimeAsync(90_000);
+  expect(lease.signal.aborted).toBe(false);
+});
+
+test("the late answer to an earlier renewal does not shorten a lease", async () => {
+  const { leases } = slowCluster((member) => (member === "leader" ? 4_000 : 10));
+  const lease = await leases.grant({});
+  await vi.advanceTimersByTimeAsync(7_500);
+  expect(lease.remainingMs).toBeGreaterThan(7_000);
+});
+
+test("a lease without answers is lost after its TTL, and its renewals are not retried", async () => {
+  const { attempts, leases } = slowCluster(() => Number.POSITIVE_INFINITY);
+  const { signal } = await leases.grant({});
+  await vi.advanceTimersByTimeAsync(8_999);
+  expect(signal.aborted).toBe(false);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(signal.aborted).toBe(true);
+  expect(() => attempts.at(-1)!.pick(0)).toThrow("no more renewals");
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(attempts).toHaveLength(2);
+});

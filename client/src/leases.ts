@@ -3,6 +3,7 @@ import { invalidField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { asyncDispose, dispose } from "./disposal.ts";
+import type { Endpoint } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
 import { revokeAdvice } from "./retry.ts";
@@ -17,7 +18,8 @@ const gatherMs = 20;
 const renewalsMax = 1_000;
 /** The delay after a failed renewal. */
 const retryMs = 100;
-const renewalMaxMs = 30_000;
+/** A renewal without an answer is followed by the next one after this time at most. */
+const unansweredMaxMs = 30_000;
 
 /** A lease that the client renews. It keeps the process running. Created by `client.lease()`. */
 export class Lease {
@@ -76,7 +78,8 @@ export class Lease {
   /** @internal Extends the lease until `endsMs` on the clock of performance.now(). */
   renew(ttlMs: number, endsMs: number): void {
     this.#ttlMs = ttlMs;
-    this.#endsMs = endsMs;
+    // The answers to renewals may arrive in any order.
+    this.#endsMs = Math.max(this.#endsMs, endsMs);
   }
 
   /** @internal */
@@ -85,10 +88,28 @@ export class Lease {
   }
 }
 
-/** @internal Renews all leases of a client together. */
+interface HeldLease {
+  /** Starts the next renewal. */
+  readonly renewal: LongTimer;
+  /** Gives the lease up when it may have ended. */
+  readonly end: LongTimer;
+  /** The newest request that renews the lease, until it has ended. */
+  request: RenewalRequest | undefined;
+}
+
+interface RenewalRequest {
+  /** The member that was chosen for the last attempt. */
+  endpoint?: Endpoint;
+}
+
+/**
+ * @internal Renews all leases of a client together. A renewal is a write, so it is slow on slow disks. The next renewal
+ * does not wait for its answer, and a late answer still counts. A lease therefore lives while answers take less than two
+ * thirds of its TTL.
+ */
 export class Leases {
   readonly #calls: Calls;
-  readonly #held = new Map<Lease, Timer>();
+  readonly #held = new Map<Lease, HeldLease>();
   readonly #due = new Set<Lease>();
   #gathering = false;
 
@@ -119,7 +140,7 @@ export class Leases {
     if (endsMs === undefined) return this.grant({ ...given, ...rest });
     const lease = new Lease(this, { id, ttlMs: grantedMs, endsMs });
     if (this.#calls.closed.aborted) lease.lose(closed(lease));
-    else this.#wait(lease);
+    else this.#hold(lease);
     return lease;
   }
 
@@ -159,25 +180,22 @@ export class Leases {
     };
   }
 
-  /** Schedules the next renewal. */
-  #wait(lease: Lease): void {
-    const spentMs = lease.ttlMs - lease.remainingMs;
-    this.#set(lease, lease.ttlMs / renewalsPerTtl - spentMs, () => {
-      // After this point the lease is lost unless a renewal succeeds in the remaining time.
-      this.#set(lease, lease.remainingMs, () => this.#drop(lease, tooLate(lease)));
-      this.#renewSoon(lease, gatherMs);
-    });
-  }
-
-  /** Each lease has one timer, which this replaces. */
-  #set(lease: Lease, afterMs: number, run: () => void): void {
-    clearTimeout(this.#held.get(lease));
-    const delayMs = Math.min(Math.max(0, afterMs), timerMaxMs);
-    const next = delayMs < afterMs ? () => this.#set(lease, afterMs - delayMs, run) : run;
-    this.#held.set(lease, setTimeout(next, delayMs));
+  #hold(lease: Lease): void {
+    const held = {
+      renewal: new LongTimer(() => this.#renewSoon(lease, gatherMs)),
+      end: new LongTimer(() => this.#drop(lease, tooLate(lease))),
+      request: undefined,
+    };
+    this.#held.set(lease, held);
+    held.end.set(lease.remainingMs);
+    held.renewal.set(untilRenewalMs(lease));
   }
 
   #renewSoon(lease: Lease, afterMs: number): void {
+    if (lease.remainingMs === 0) {
+      this.#drop(lease, tooLate(lease));
+      return;
+    }
     this.#due.add(lease);
     if (this.#gathering) return;
     this.#gathering = true;
@@ -191,30 +209,65 @@ export class Leases {
   }
 
   async #keepAlive(leases: readonly Lease[]): Promise<void> {
-    const timeoutMs = Math.min(renewalMaxMs, ...leases.map(({ ttlMs }) => ttlMs / renewalsPerTtl));
-    const askedMs = performance.now();
-    let answers: readonly bigint[] = [];
-    try {
-      const request = { leases: leases.map(({ id }) => id) };
-      const options = { ...this.#options({ timeoutMs }), isBackground: true };
-      answers = (await this.#calls.unary(LeaseService.method.keepAlive, request, options)).ttlMs;
-    } catch {
-      // The renewal is retried until the lease must have ended.
+    const request: RenewalRequest = {};
+    let silent: Endpoint | undefined;
+    for (const lease of leases) {
+      const held = this.#held.get(lease)!;
+      silent ??= held.request?.endpoint;
+      held.request = request;
+      held.renewal.set(unansweredMs(lease));
     }
+    const askedMs = performance.now();
+    const answers = await this.#ask(leases, request, silent);
     for (const [at, lease] of leases.entries()) {
-      if (!this.#held.has(lease)) continue;
+      const held = this.#held.get(lease);
+      if (held === undefined) continue;
       const ttlMs = answers[at];
-      if (ttlMs === undefined) this.#renewSoon(lease, retryMs);
-      else if (ttlMs === 0n) this.#drop(lease, ended(lease));
-      else {
+      const isLast = held.request === request;
+      if (isLast) held.request = undefined;
+      if (ttlMs === 0n) this.#drop(lease, ended(lease));
+      else if (ttlMs !== undefined) {
         lease.renew(Number(ttlMs), askedMs + Number(ttlMs));
-        this.#wait(lease);
+        held.end.set(lease.remainingMs);
+        if (isLast) held.renewal.set(untilRenewalMs(lease));
+      } else if (isLast) this.#renewSoon(lease, retryMs);
+    }
+  }
+
+  /**
+   * Returns the TTLs of the leases, with 0 for those that have ended. The list is empty if the call failed. The first
+   * attempt avoids `silent`, the member that has not answered the previous request.
+   */
+  async #ask(
+    leases: readonly Lease[],
+    request: RenewalRequest,
+    silent: Endpoint | undefined,
+  ): Promise<readonly bigint[]> {
+    const timeoutMs = (renewalsPerTtl - 1) * Math.min(...leases.map(unansweredMs));
+    const { endpoints } = this.#calls;
+    const pick = (nowMs: number): Endpoint => {
+      // A retry would prolong a lease that the client has given up, and other clients would wait longer for its lock.
+      if (!leases.some((lease) => this.#held.has(lease))) {
+        throw new RstoreError("canceled", "the leases need no more renewals");
       }
+      const leader = endpoints.forLeader(nowMs);
+      const isAvoided = leader === silent && request.endpoint === undefined;
+      request.endpoint = isAvoided ? (endpoints.otherThan(leader) ?? leader) : leader;
+      return request.endpoint;
+    };
+    try {
+      const ids = { leases: leases.map(({ id }) => id) };
+      const options = { ...this.#options({ timeoutMs }), pick, isBackground: true };
+      return (await this.#calls.unary(LeaseService.method.keepAlive, ids, options)).ttlMs;
+    } catch {
+      return [];
     }
   }
 
   #drop(lease: Lease, reason: RstoreError): void {
-    clearTimeout(this.#held.get(lease));
+    const held = this.#held.get(lease);
+    held?.renewal.clear();
+    held?.end.clear();
     this.#held.delete(lease);
     this.#due.delete(lease);
     lease.lose(reason);
@@ -225,7 +278,35 @@ export class Leases {
   }
 }
 
-type Timer = ReturnType<typeof setTimeout>;
+/** A timer whose delay may exceed the limit of `setTimeout`. */
+class LongTimer {
+  readonly #run: () => void;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(run: () => void) {
+    this.#run = run;
+  }
+
+  /** Replaces the previous delay. */
+  set(afterMs: number): void {
+    this.clear();
+    const delayMs = Math.min(Math.max(0, afterMs), timerMaxMs);
+    this.#timer = setTimeout(delayMs < afterMs ? () => this.set(afterMs - delayMs) : this.#run, delayMs);
+  }
+
+  clear(): void {
+    clearTimeout(this.#timer);
+  }
+}
+
+function untilRenewalMs({ ttlMs, remainingMs }: Lease): number {
+  return ttlMs / renewalsPerTtl - (ttlMs - remainingMs);
+}
+
+/** The time after which a renewal without an answer is followed by the next one. */
+function unansweredMs({ ttlMs }: Lease): number {
+  return Math.min(unansweredMaxMs, ttlMs / renewalsPerTtl);
+}
 
 function tooLate({ id }: Lease): RstoreError {
   const message = `lease ${id} could not be renewed in time, and may have ended: its keys may be gone`;
