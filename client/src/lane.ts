@@ -143,7 +143,7 @@ export class Lane {
     this.#inflight++;
     this.#watchDeadlines(taken);
     try {
-      const session = this.#options.sessions?.opening(performance.now());
+      const session = this.#options.sessions?.opening(performance.now(), lastDeadlineMs(taken));
       if (session !== undefined) {
         this.#watchAnyDeadline(taken);
         await session;

@@ -1,5 +1,6 @@
 import { create, toBinary } from "@bufbuild/protobuf";
-import { OpenSessionResponseSchema, Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import type { ServiceImpl } from "@connectrpc/connect";
+import { type KvService, OpenSessionResponseSchema, Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Client as FetchClient } from "./browser.ts";
 import { textFrom } from "./index.ts";
@@ -196,4 +197,17 @@ describe("the end of a block with `await using`", () => {
     }
     expect(closings).toBe(1);
   });
+});
+
+test("a write with a long timeout gets a session that takes longer to open than the client's usual timeout", async () => {
+  const fake = await replicaWithSessions();
+  const openSession: ServiceImpl<typeof KvService>["openSession"] = (_, { requestHeader }) => {
+    const timeoutMs = Number(requestHeader.get("connect-timeout-ms"));
+    if (timeoutMs < 7_000) throw wireError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN);
+    const { id, answersMax } = fake.store.openSession();
+    return { header: fake.header(), session: id, ttlMs: 60_000n, answersMax };
+  };
+  const slow = await replica({ kv: { openSession } }, fake.store);
+  await clientOf([slow], { timeoutMs: 5_000 }).put("a", "1", { timeoutMs: 20_000 });
+  expect(requestIds(slow)).toEqual([[1n, 1n, 1n]]);
 });

@@ -120,6 +120,8 @@ export class WriteSessions {
   #opening: Promise<void> | undefined;
   /** The cluster refused to open a session. The client does not ask again before this time. */
   #askAtMs = 0;
+  /** The number of attempts to open a session that have timed out since the last success. */
+  #timeouts = 0;
 
   constructor(endpoints: Endpoints, slowRequests: SlowRequests, timeoutMs: number) {
     this.#endpoints = endpoints;
@@ -137,13 +139,13 @@ export class WriteSessions {
 
   /**
    * A write waits for this promise before it calls `current`. Undefined if it need not wait. Rejects with the
-   * AttemptError of the attempt to open a session.
+   * AttemptError of the attempt to open a session. `deadlineMs` is that of the write.
    */
-  opening(nowMs: number): Promise<void> | undefined {
+  opening(nowMs: number, deadlineMs: number): Promise<void> | undefined {
     if (this.current(nowMs) !== undefined) return undefined;
     const isKnownToLack = this.#askAtMs > 0;
     if (nowMs < this.#askAtMs || this.#sessions.size >= sessionsMax) return undefined;
-    this.#opening ??= this.#open().finally(() => {
+    this.#opening ??= this.#open(this.#attemptTimeoutMs(deadlineMs - nowMs)).finally(() => {
       this.#opening = undefined;
     });
     if (!isKnownToLack) return this.#opening;
@@ -173,9 +175,18 @@ export class WriteSessions {
     return bodies.map((body) => ({ path: closePath, body }));
   }
 
-  async #open(): Promise<void> {
+  /**
+   * Opening a session is a write. On slow disks it may need more than the client's usual timeout, so it gets twice the time
+   * after each timeout, as far as the write can wait. It does not get all that time at once, because other writes wait too.
+   */
+  #attemptTimeoutMs(remainingMs: number): number {
+    return Math.max(this.#timeoutMs, Math.min(remainingMs, this.#timeoutMs * 2 ** this.#timeouts));
+  }
+
+  async #open(timeoutMs: number): Promise<void> {
     try {
-      const session = new WriteSession(await this.#ask());
+      const session = new WriteSession(await this.#ask(timeoutMs));
+      this.#timeouts = 0;
       this.#askAtMs = 0;
       // Removes sessions without writes in progress.
       for (const old of this.#sessions) {
@@ -184,6 +195,7 @@ export class WriteSessions {
       this.#sessions.add(session);
     } catch (thrown) {
       const error = attemptErrorFrom(thrown);
+      if (error.reason === "deadline-exceeded") this.#timeouts++;
       // Writes do not wait for a new cluster version.
       const lacksVersion = error.facts.subject === "cluster version";
       if ((passes(error) && !lacksVersion) || error.reason === "closed") throw error;
@@ -191,9 +203,8 @@ export class WriteSessions {
     }
   }
 
-  async #ask(): Promise<OpenSessionResponse> {
+  async #ask(timeoutMs: number): Promise<OpenSessionResponse> {
     const endpoints = this.#endpoints;
-    const timeoutMs = this.#timeoutMs;
     const { endpoint, channel } = await endpoints.open(endpoints.forLeader(performance.now()), timeoutMs);
     const body = toBinary(OpenSessionRequestSchema, create(OpenSessionRequestSchema));
     try {
