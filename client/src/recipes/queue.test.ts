@@ -71,3 +71,25 @@ test("push appends its job if the history is compacted while it looks for the la
     success: [expect.objectContaining({ key: expect.stringMatching(/^job\/0{15}5-/) })],
   });
 });
+
+test("take goes on with another lease if its lease is lost while it claims a job", async () => {
+  const job = { key: Buffer.from("job/1"), value: Buffer.from("mail") };
+  let lost = new AbortController();
+  const txn = vi
+    .fn(async () => ({ succeeded: true, revision: 5n, results: [{}, { keyValue: job }] }))
+    .mockImplementationOnce(async () => {
+      lost.abort(new RstoreError("lease-not-found", "lease 1 could not be renewed in time"));
+      throw new RstoreError("canceled", "the call was canceled by the caller");
+    });
+  const store = {
+    prefix: () => store,
+    watch: expect.unreachable,
+    lease: async () => {
+      lost = new AbortController();
+      return { ttlMs: 10_000, signal: lost.signal, revoke: async () => {} };
+    },
+    range: async ({ prefix }: { prefix: string }) => ({ keyValues: prefix === "job/" ? [job] : [] }),
+    txn,
+  };
+  expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("mail");
+});

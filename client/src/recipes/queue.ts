@@ -126,7 +126,10 @@ export class Queue {
     });
     try {
       const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
-      const { id, value, token } = await this.#claim(lease, either);
+      const { id, value, token } = await this.#claim(lease, either).catch((error: unknown) => {
+        // The loss of the lease cancels the call in progress. The caller has not canceled anything.
+        throw lease.signal.aborted && signal?.aborted !== true ? lease.signal.reason : error;
+      });
       const result = await whileHeld(this.#store, { key: `claim/${id}`, token, lease }, () =>
         task({ value, token, signal: either }),
       );

@@ -71,3 +71,23 @@ test("a signal ends the read that looks for the holder after a wait", async () =
   });
   expect(await lock("1ms")).toMatchObject({ code: 130 });
 });
+
+test("a lock that is lost before its command has started has code 7", async () => {
+  const turnHasCome = Promise.withResolvers<void>();
+  let reads = 0;
+  const { store, lock } = await replicaWith({
+    lease: {
+      grant: () => ({ lease: 7n, ttlMs: 6_000n }),
+      keepAlive: () => turnHasCome.promise.then(() => ({ ttlMs: [0n] })),
+      revoke: () => ({}),
+    },
+    kv: {
+      range: (request): object => {
+        if (++reads === 1) return store.range(request);
+        turnHasCome.resolve();
+        return new Promise<never>(() => {});
+      },
+    },
+  });
+  expect(await lock("10m")).toMatchObject({ code: 7, stderr: expect.stringContaining("lost the lock job") });
+});

@@ -86,14 +86,23 @@ class Holder {
 
   async #use(client: Client, turn: Turn): Promise<number> {
     const { what, name, command } = this.#options;
-    const key = await keyOf(client, name, turn);
-    turn.signal.throwIfAborted();
+    const key = await this.#keyWhileHeld(client, turn);
     if (command.length > 0) return this.#runCommand(turn, key);
     const token = turn.token;
     await this.#context.print({ name, key, token }, () => `holds the ${what} ${name}, token ${token}`);
     await aborted(turn.signal);
     if (this.#ending.signal.aborted) return 0;
     throw this.#lost(turn);
+  }
+
+  async #keyWhileHeld(client: Client, turn: Turn): Promise<string> {
+    try {
+      const key = await keyOf(client, this.#options.name, turn);
+      turn.signal.throwIfAborted();
+      return key;
+    } catch (error) {
+      throw turn.signal.aborted && !this.#ending.signal.aborted ? this.#lost(turn) : error;
+    }
   }
 
   async #runCommand(turn: Turn, key: string): Promise<number> {
