@@ -192,3 +192,18 @@ test("a client keeps its place if the history is compacted between two pages of 
   ).toBe(5n);
   expect(leases).toHaveLength(1);
 });
+
+test("an unknown outcome says that the task was not run, unless it is the error of the task", async () => {
+  const unknown = new RstoreError("outcome-unknown", "the write may have been applied", {
+    outcome: "unknown",
+  });
+  const fail = () => Promise.reject(unknown);
+  const { store } = storeWith(() => [own]);
+  await expect(takeTurn(store, line, fail, {})).rejects.toBe(unknown);
+  store.put = fail;
+  await expect(takeTurn(store, line, expect.unreachable as () => void, {})).rejects.toMatchObject({
+    reason: "outcome-unknown",
+    outcome: "unknown",
+    message: expect.stringContaining("the task was not run"),
+  });
+});

@@ -127,6 +127,7 @@ export async function takeTurn<T>(
   const timer =
     waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
   let isWaiting = false;
+  let hasRun = false;
   const beforeWait = (): void => {
     if (waitMs === 0) giveUp();
     late.signal.throwIfAborted();
@@ -134,6 +135,7 @@ export async function takeTurn<T>(
   };
   const run = (turn: Turn): Promise<T> | T => {
     isWaiting = false;
+    hasRun = true;
     clearTimeout(timer);
     return task(turn);
   };
@@ -149,7 +151,12 @@ export async function takeTurn<T>(
       }
     }
   } catch (error) {
-    throw late.signal.aborted ? late.signal.reason : error;
+    if (late.signal.aborted) throw late.signal.reason;
+    if (hasRun || !(error instanceof RstoreError) || error.outcome !== "unknown") throw error;
+    // The uncertain write is the lease or the place in the line. Without this hint it looks like a write of the task.
+    const { reason, outcome, facts } = error;
+    const message = `the task was not run, because the request for the turn at ${place.name} failed: ${error.message}`;
+    throw new RstoreError(reason, message, { outcome, facts, cause: error });
   } finally {
     clearTimeout(timer);
   }
