@@ -124,6 +124,18 @@ const freezeDisk: Fault = (_, { disk }) => {
   return () => disk.thaw();
 };
 
+/** All disks stand still for `forMs`. Soon after they work again, that of the struck replica stands still for good. */
+const freezeAfterAllDisks =
+  (forMs: number): Fault =>
+  ({ world, slots }, struck) => {
+    for (const { disk } of slots) {
+      disk.freeze();
+      world.at(forMs * 1000, () => disk.thaw());
+    }
+    world.at((forMs + 10 * thinkMs) * 1000, () => struck.disk.freeze());
+    return () => struck.disk.thaw();
+  };
+
 /** The longest wait of the writers at the other replicas during a fault. */
 function longestWaitMs(cluster: ReplicaCluster, struck: Slot, fault: Fault): number {
   const { world, slots } = cluster;
@@ -145,8 +157,8 @@ function runUntil(cluster: ReplicaCluster, isDone: () => boolean): void {
   while (!isDone()) if (!cluster.step(limitUs)) throw new Error("the condition was not reached");
 }
 
-/** The longest waits for several consecutive faults. */
-function waitsMs(members: number, strike: (cluster: ReplicaCluster) => number): Promise<number[]> {
+/** Strikes one cluster several times in a row, and returns what `strike` measured each time. */
+function measureFaults(members: number, strike: (cluster: ReplicaCluster) => number): Promise<number[]> {
   return fromEventLoop(() => {
     const seed = members;
     const world = new World({ seed, coverage: new Coverage(), transcript: undefined });
@@ -171,17 +183,35 @@ test.each([
   { members: 3, fault: "is cut off", strike: cutOff },
   { members: 5, fault: "is cut off", strike: cutOff },
   { members: 3, fault: "has a disk that stands still (B12)", strike: freezeDisk },
+  { members: 3, fault: "stalls soon after all disks did", strike: freezeAfterAllDisks(1700) },
 ])(
   "no writer waits longer than two election timeouts when the leader of $members $fault",
   async ({ members, strike }) => {
-    const waits = await waitsMs(members, (cluster) => longestWaitMs(cluster, leaderOf(cluster), strike));
+    const waits = await measureFaults(members, (cluster) =>
+      longestWaitMs(cluster, leaderOf(cluster), strike),
+    );
     expect(Math.max(...waits)).toBeLessThanOrEqual(2 * electionTimeoutMs + roundsMs);
     // The fault made an election necessary.
     expect(Math.min(...waits)).toBeGreaterThan(electionTimeoutMs / 2);
   },
 );
 
+test("a leader stays while writes to all disks take between half a timeout and two timeouts", async () => {
+  const elections = await measureFaults(3, (cluster) => {
+    const { slots, world, shape } = cluster;
+    const { node } = leaderOf(cluster).member!;
+    const { term } = node;
+    const slow = { ...shape.disk, flushMinUs: 500_000, flushMaxUs: 2_000_000 };
+    for (const { disk } of slots) disk.setWeather(slow);
+    const writers = slots.map((slot) => new Writer(slot, world));
+    runUntil(cluster, () => writers.every(({ acknowledged }) => acknowledged >= 15));
+    for (const writer of writers) writer.stop();
+    return Number(node.term - term);
+  });
+  expect(elections).toEqual(Array(faults).fill(0));
+});
+
 test("an isolated follower does not delay writes through other replicas", async () => {
-  const waits = await waitsMs(3, (cluster) => longestWaitMs(cluster, followerOf(cluster), cutOff));
+  const waits = await measureFaults(3, (cluster) => longestWaitMs(cluster, followerOf(cluster), cutOff));
   expect(Math.max(...waits)).toBeLessThanOrEqual(thinkMs + roundsMs);
 });

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -95,13 +95,17 @@ test("a leader with a stalled disk stays if the other voters have not stored its
 });
 
 test.each([
-  { firstMatch: 8n, atMs: 2 * stallMs },
-  { firstMatch: 7n, atMs: 5 * stallMs },
-])("a stalled leader waits longer for a voter that was as slow as itself: $firstMatch", async (given) => {
-  const status = vi
-    .fn(() => statusWith({ id: 2n, match: 9n }))
-    .mockReturnValueOnce(statusWith({ id: 2n, match: given.firstMatch }));
-  expect(await handOversUntil(given.atMs, { writingSinceMs: () => 0, status })).toEqual([given.atMs]);
+  { storedMs: 500, atMs: stallMs },
+  { storedMs: 2000, atMs: 6000 },
+  { storedMs: 8000, atMs: 14_000 },
+])("a stalled leader stays for $atMs ms if another voter needed $storedMs ms", async ({ storedMs, atMs }) => {
+  let nowMs = -limits.housekeepingMs;
+  const writingSinceMs = () => {
+    nowMs += limits.housekeepingMs;
+    return 0;
+  };
+  const status = () => statusWith({ id: 2n, match: nowMs < storedMs ? 8n : 9n });
+  expect(await handOversUntil(atMs, { writingSinceMs, status })).toEqual([atMs]);
 });
 
 test("a sequence of fast writes is no reason to transfer leadership (B12)", async () => {

@@ -33,21 +33,23 @@ interface HousekeepingParts {
   readonly failed: (error: unknown) => void;
 }
 
-/** A leader whose followers were as slow as itself waits this many times longer before it compares again. */
-const SHARED_STALL_FACTOR = 4;
-
 /**
- * How far the other voters that answer have stored the log of a leader whose disk is stalled. On shared storage all
- * disks are slow at once. Another leader would be no faster then, and its election would stop reads and writes for the
- * time of several disk writes.
+ * A stalled leader stays until its write has taken this many times as long as another voter needed. On shared storage
+ * all disks are slow at once, and a write can wait for the one before it. Another leader would be no faster then, and its
+ * election would stop reads and writes for the time of several disk writes.
  */
-function otherDisks(status: Status): "done" | "writing" | "as-slow" {
+const SLOWER_FACTOR = 3;
+
+/** Election timeouts for which a stalled leader stays at most after another voter has stored its log. */
+const STAY_MAX_TIMEOUTS = 6;
+
+/** Whether another voter that answers has the whole log of this leader on its disk. */
+function isStoredElsewhere(status: Status): boolean {
   const { voters } = status.configuration.configuration;
-  const others = status.members.filter(
-    ({ id, recentActive }) => id !== status.id && recentActive && voters.includes(id),
+  return status.members.some(
+    ({ id, recentActive, match }) =>
+      id !== status.id && recentActive && voters.includes(id) && match === status.lastIndex,
   );
-  if (others.length === 0 || others.some(({ match }) => match === status.lastIndex)) return "done";
-  return others.some(({ match }) => match > status.durableIndex) ? "writing" : "as-slow";
 }
 
 /** The periodic work of a member on its log, snapshots and disk. */
@@ -58,6 +60,8 @@ export class Housekeeping {
   #nextMs = 0;
   #nextHandOverMs = 0;
   #nextStallMs = 0;
+  /** The last write that another voter completed first: its start, and its age when that was noticed. */
+  #overtaken: { readonly sinceMs: number; readonly afterMs: number } | undefined;
   /** Bytes written to the log since the last check of the disk. */
   #appendedBytes = 0;
 
@@ -107,19 +111,23 @@ export class Housekeeping {
   }
 
   /**
-   * A leader whose disk is stalled transfers its leadership if another voter has stored its log, long before the
+   * A leader whose disk is stalled transfers its leadership if another voter is much faster, long before the
    * deadline ends the process (B12). The number of its writes in progress is bounded, so all writes of clients wait for
    * the disk. Checked at each tick while a write is in progress.
    */
   #checkStall(nowMs: number): void {
     const { config, limits, log, isLeader, handOver, writingSinceMs, failed } = this.#parts;
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
-    const tookMs = nowMs - (writingSinceMs() ?? nowMs);
-    if (tookMs < allowedMs || nowMs < this.#nextStallMs || !isLeader()) return;
+    const sinceMs = writingSinceMs() ?? nowMs;
+    const tookMs = nowMs - sinceMs;
+    // The comparison begins early, so that a leader with fast followers waits no longer than `allowedMs`.
+    if (tookMs < allowedMs / SLOWER_FACTOR / 2 || nowMs < this.#nextStallMs || !isLeader()) return;
+    if (!isStoredElsewhere(this.#parts.status())) return;
+    if (this.#overtaken?.sinceMs !== sinceMs) this.#overtaken = { sinceMs, afterMs: tookMs };
+    const { afterMs } = this.#overtaken;
+    const stayMs = Math.min(SLOWER_FACTOR * afterMs, afterMs + STAY_MAX_TIMEOUTS * config.electionTimeoutMs);
+    if (tookMs < Math.max(allowedMs, stayMs)) return;
     this.#nextStallMs = nowMs + allowedMs;
-    const others = otherDisks(this.#parts.status());
-    if (others === "as-slow") this.#nextStallMs = nowMs + SHARED_STALL_FACTOR * allowedMs;
-    if (others !== "done") return;
     log.record("disk.stalled", { tookMs });
     handOver().catch(failed);
   }

@@ -180,8 +180,8 @@ export const runtimeMutations: readonly Mutation[] = [
     name: "leads-on-with-a-disk-that-stands-still",
     faults: ["B12"],
     file: "runtime/housekeeping.ts",
-    search: "if (tookMs < allowedMs || nowMs < this.#nextStallMs || !isLeader()) return;",
-    replace: "if (tookMs < allowedMs || nowMs < this.#nextStallMs || !isLeader() || nowMs > 0) return;",
+    search: "if (tookMs < Math.max(allowedMs, stayMs)) return;",
+    replace: "if (tookMs < Math.max(allowedMs, stayMs) || nowMs > 0) return;",
     outsideOfSimulation:
       "the deadline of the disk ends the process some seconds later, and another one is elected: what is lost is time",
   },
