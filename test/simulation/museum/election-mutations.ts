@@ -128,4 +128,14 @@ export const electionMutations: readonly Mutation[] = [
     search: "return message.transfer || !this.isSticky();",
     replace: "return true;",
   },
+  {
+    name: "waits-no-longer-after-failed-elections",
+    themes: ["slow-votes"],
+    isAboutLiveness: true,
+    rule: "Raft §5.6",
+    faults: [],
+    file: "raft/raft.ts",
+    search: "this.#leaderlessTerms += 1;",
+    replace: "",
+  },
 ];

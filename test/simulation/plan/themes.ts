@@ -11,6 +11,7 @@ export type Theme =
   | "snapshots"
   | "membership"
   | "elections"
+  | "slow-votes"
   | "durability"
   | "joint"
   | "damage"
@@ -155,6 +156,17 @@ export const themes: Readonly<Record<Theme, ThemeBend>> = {
       ...nervous(shape, random),
       ...slowDisk(shape, random),
       ...longLogs(shape, random),
+    }),
+  },
+  /** Each disk write takes longer than the election timeout, and leaders are lost. Only on request. */
+  "slow-votes": {
+    weight: 0,
+    kinds: { "crash-leader": 4, "isolate-leader": 4 },
+    bend: ({ disk }, random) => ({
+      members: random.pick([3, 4, 5]),
+      electionTimeoutMs: 150,
+      heartbeatIntervalMs: 20,
+      disk: { ...disk, flushMinUs: 160_000, flushMaxUs: 240_000, stallChance: 0 },
     }),
   },
   durability: {
