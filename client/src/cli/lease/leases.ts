@@ -34,11 +34,12 @@ export async function keepLeaseAlive(context: CommandContext, id: bigint, once: 
         try {
           ttlMs = await renew(leases, id, ending.signal);
           renewedMs = askedMs;
-          waitMs = Number(ttlMs) / renewalsPerTtl;
+          waitMs = Math.max(0, askedMs + Number(ttlMs) / renewalsPerTtl - performance.now());
         } catch (error) {
           // The renewal is tried again until the lease must have ended.
           const isOver = performance.now() - renewedMs > Number(ttlMs);
-          if (isOver || exitCodeFrom(error) !== exitCodes.unavailable) throw error;
+          const code = exitCodeFrom(error);
+          if (isOver || (code !== exitCodes.unavailable && code !== exitCodes.outcomeUnknown)) throw error;
           waitMs = askAgainMs;
         }
       }
