@@ -143,7 +143,7 @@ program
     print({ title: `${members} replicas: a scrape`, rows }, outputFormat());
     for (const row of rows) {
       const cpuMs = row["cpu ms"] as number;
-      check(cpuMs < scrapeLimitMs, `${row.page} took ${cpuMs} ms, the limit is ${scrapeLimitMs}`);
+      check(cpuMs < scrapeLimitMs, `${row.page} took ${cpuMs.toFixed(2)} ms, the limit is ${scrapeLimitMs}`);
     }
   });
 
@@ -166,7 +166,7 @@ program
     const { ratio } = rows[0]!;
     check(
       Number(ratio) >= observedLeast,
-      `observed, it does ${ratio} of the work; the least is ${observedLeast}`,
+      `observed, it does ${Number(ratio).toFixed(3)} of the work; the least is ${observedLeast}`,
     );
   });
 
@@ -193,7 +193,7 @@ program
     const { ratio } = rows[0]!;
     check(
       Number(ratio) >= watchedLeast,
-      `watched, it does ${ratio} of the work; the least is ${watchedLeast}`,
+      `watched, it does ${Number(ratio).toFixed(3)} of the work; the least is ${watchedLeast}`,
     );
   });
 

@@ -52,7 +52,8 @@ async function measure(url: string, pid: number, count: number): Promise<Row> {
     bytes,
     "p50 ms": p50!,
     "p99 ms": p99!,
-    "cpu ms": (1000 * (cpu - idle * seconds)) / count,
+    // With few scrapes, the noise of the idle usage can exceed their cost.
+    "cpu ms": Math.max(0, (1000 * (cpu - idle * seconds)) / count),
   };
 }
 
