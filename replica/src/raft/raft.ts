@@ -88,6 +88,8 @@ export class Raft {
   heartbeatElapsedTicks = 0;
   /** Follower: a pre-vote that was refused because the leader may be alive. Dropped when the leader is heard from. */
   keptPreVote: KeptPreVote | undefined;
+  /** Follower: appends have shown that the log agrees with that of this term's leader up to this index. */
+  agreedIndex = 0n;
 
   /** Campaigns since the start: pre-votes, and elections. */
   preVotesStarted = 0;
@@ -245,6 +247,7 @@ export class Raft {
       this.term = term;
       this.vote = NO_MEMBER;
       this.#leaderlessTerms += 1;
+      this.agreedIndex = 0n;
     }
     this.votes.clear();
     this.tracker.clear();

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { describeMessage } from "./describe.ts";
-import { entry, SoloMember } from "./solo-member.ts";
+import { MemoryStorage } from "./memory-storage.ts";
+import { configuration, entry, SoloMember } from "./solo-member.ts";
 
 test("a delayed or duplicated append removes no entries (Raft figure 2, step 3)", () => {
   const solo = SoloMember.born([1n, 2n, 3n]);
@@ -77,4 +78,33 @@ test("the commit index is sent with the next entry, at the next tick, or at once
   solo.node.tick();
   expect(appends()).toEqual(["1->2 AppendEntries term=2 previous=2/4 commit=4 []"]);
   expect(solo.node.ticksUntilDue()).toBeGreaterThan(1);
+});
+
+/** Member 1 starts with entry 2 of `term`, and gets a heartbeat from the leader of term 3 that commits index 2. */
+function heartbeatAfterStart(term: bigint): SoloMember {
+  const storage = MemoryStorage.bootstrapped(configuration([1n, 2n, 3n]));
+  storage.append([entry(2n, term)]);
+  const solo = new SoloMember(storage);
+  solo.node.step({ type: "Heartbeat", from: 2n, to: 1n, term: 3n, commit: 2n, readSequence: 0n });
+  return solo;
+}
+
+test("a heartbeat commits no entry that the leader may have replaced before the disk was rolled back (B2)", () => {
+  expect(heartbeatAfterStart(2n).node.status().commit).toBe(1n);
+});
+
+test("a heartbeat commits an entry of the leader's own term", () => {
+  expect(heartbeatAfterStart(3n).node.status().commit).toBe(2n);
+});
+
+test("a heartbeat commits an older entry only if the same leader has confirmed it by an append", () => {
+  for (const [term, commit] of [
+    [3n, 2n],
+    [4n, 1n],
+  ] as const) {
+    const solo = heartbeatAfterStart(2n);
+    solo.append(2n, 3n, [2n, 2n], []);
+    solo.node.step({ type: "Heartbeat", from: 2n, to: 1n, term, commit: 2n, readSequence: 0n });
+    expect(solo.node.status().commit).toBe(commit);
+  }
 });

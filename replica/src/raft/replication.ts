@@ -1,5 +1,5 @@
 import { assert } from "../assert.ts";
-import { lower } from "./position.ts";
+import { higher, lower } from "./position.ts";
 import { jointPosition } from "./quorum/joint.ts";
 import type { Raft } from "./raft.ts";
 import { maybeSendSnapshot } from "./snapshot.ts";
@@ -163,6 +163,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   const from = log.firstNew(entries);
   if (from !== undefined) raft.replaceEntries(entries, from);
   const lastNew = previousIndex + BigInt(entries.length);
+  raft.agreedIndex = higher(raft.agreedIndex, lastNew);
   raft.commitTo(lower(commit, lastNew));
   acknowledge(raft, message.from, lastNew);
 }
@@ -196,8 +197,19 @@ function refuse(raft: Raft, message: AppendEntries): void {
 }
 
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
-  raft.commitTo(message.commit);
+  raft.commitTo(checkedCommit(raft, message.commit));
   const { id: from, term } = raft;
   const { from: to, readSequence } = message;
   raft.send({ type: "HeartbeatResponse", from, to, term, readSequence });
+}
+
+/**
+ * The commit index of a heartbeat relies on what this member has acknowledged. An old copy of its disk can have other
+ * entries there, which the leader had replaced (B2). So the index counts only as far as the logs are known to agree.
+ * They agree completely if the last entry is of the leader's term (Raft §5.3).
+ */
+function checkedCommit({ log, term, agreedIndex }: Raft, commit: bigint): bigint {
+  // An index beyond the log shows that entries are lost. It is passed on, so that the member stops.
+  if (log.lastTerm === term || commit > log.lastIndex) return commit;
+  return lower(commit, agreedIndex);
 }
