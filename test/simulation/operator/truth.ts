@@ -21,6 +21,7 @@ export class Truth {
   known: KnownConfiguration | undefined;
   /** The time since which there is no established leader. Undefined if there is one. */
   leaderlessSinceUs: number | undefined = 0;
+  /** The voters of all committed configurations. A promotion that was not committed can be rolled back. */
   readonly everVoters = new Set<MemberId>();
   readonly #cluster: SimCluster;
   readonly #lastAliveUs = new Map<MemberId, number>();
@@ -51,7 +52,7 @@ export class Truth {
     const committed = status.committedConfiguration.configuration;
     const isSettled = status.configurationCommitted && !status.joint;
     this.known = { index, configuration, committed, isSettled, leader: status.id };
-    for (const id of halvesOf(configuration).flat()) this.everVoters.add(id);
+    for (const id of halvesOf(committed).flat()) this.everVoters.add(id);
     for (const { id, match, recentActive } of status.members) {
       const isAlive =
         id === status.id || (recentActive && match + LAG_MAX >= status.commit && this.#runs(id));
