@@ -1,6 +1,6 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { FatalError } from "../errors.ts";
 import { keyMaxBytes } from "./environment.ts";
 import type { KvWrite } from "./kv-backend.types.ts";
@@ -234,4 +234,13 @@ it("frees hundreds of pages in the first commit to a copy, as after the installa
     ),
   );
   expect(directory.store.get("rev", keys[0]!)).toBeUndefined();
+});
+
+it("reports damage, and no bug, if the first commit after a start can't read a page (B7)", async () => {
+  const meta = (directory.store as StoreBackend).environment.table("meta");
+  vi.spyOn(meta, "get").mockImplementationOnce(() => {
+    throw new Error("MDB_CORRUPTED: Located page was wrong type");
+  });
+  const commit = directory.store.commit([{ table: "cur", key: bytes(0), value: bytes() }]);
+  await expect(commit).rejects.toMatchObject({ reason: "corruptStore" });
 });

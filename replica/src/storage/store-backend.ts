@@ -63,13 +63,17 @@ export class StoreBackend implements DurableStore {
   get(table: Table, key: Uint8Array): Buffer | undefined {
     // LMDB throws for such a key, which would count as damage.
     if (key.byteLength === 0 || key.byteLength > keyMaxBytes) return undefined;
-    let record: Buffer | undefined;
+    const record = this.#stored(table, key);
+    return record && this.#verify(table, key, record);
+  }
+
+  /** The stored record with its checksum, which is not verified. */
+  #stored(table: Table, key: Uint8Array): Buffer | undefined {
     try {
-      record = this.#environment.table(table).get(key);
+      return this.#environment.table(table).get(key);
     } catch (cause) {
       throw this.#damaged(`a key of ${table} cannot be read`, cause);
     }
-    return record && this.#verify(table, key, record);
   }
 
   /** Errors of LMDB during reads mean damage. */
@@ -132,7 +136,7 @@ export class StoreBackend implements DurableStore {
   async #beginFreeList(environment: Environment): Promise<void> {
     if (this.#hasFreeList === environment) return;
     const { meta } = tablesOf(environment);
-    const record = meta.get(appliedKey);
+    const record = this.#stored("meta", appliedKey);
     if (record === undefined) return;
     const same = Buffer.from(record);
     await environment.commit(() => meta.put(appliedKey, same));
