@@ -1,7 +1,7 @@
 import { invalidField, nameOf } from "./call-fields.ts";
 import { RstoreError } from "./errors.ts";
+import { timerMaxMs } from "./long-timer.ts";
 import { isRequestId } from "./request-id.ts";
-import { timerMaxMs } from "./timer-max.ts";
 import type { CallOptions } from "./types.ts";
 
 /** Checks the options of a call and returns its timeout. */

@@ -6,8 +6,8 @@ import { asyncDispose, dispose } from "./disposal.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
+import { LongTimer } from "./long-timer.ts";
 import { revokeAdvice } from "./retry.ts";
-import { timerMaxMs } from "./timer-max.ts";
 import type { CallOptions, LeaseOptions } from "./types.ts";
 
 const ttlUsualMs = 10_000;
@@ -18,7 +18,7 @@ const gatherMs = 20;
 const renewalsMax = 1_000;
 /** The delay after a failed renewal. */
 const retryMs = 100;
-/** A renewal without an answer is followed by the next one after this time at most. */
+/** The longest wait for the answer to a renewal before the next renewal is sent. It matters only for long TTLs. */
 const unansweredMaxMs = 30_000;
 
 /** A lease that the client renews. It keeps the process running. Created by `client.lease()`. */
@@ -278,32 +278,11 @@ export class Leases {
   }
 }
 
-/** A timer whose delay may exceed the limit of `setTimeout`. */
-class LongTimer {
-  readonly #run: () => void;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-
-  constructor(run: () => void) {
-    this.#run = run;
-  }
-
-  /** Replaces the previous delay. */
-  set(afterMs: number): void {
-    this.clear();
-    const delayMs = Math.min(Math.max(0, afterMs), timerMaxMs);
-    this.#timer = setTimeout(delayMs < afterMs ? () => this.set(afterMs - delayMs) : this.#run, delayMs);
-  }
-
-  clear(): void {
-    clearTimeout(this.#timer);
-  }
-}
-
 function untilRenewalMs({ ttlMs, remainingMs }: Lease): number {
   return ttlMs / renewalsPerTtl - (ttlMs - remainingMs);
 }
 
-/** The time after which a renewal without an answer is followed by the next one. */
+/** How long the client waits for the answer to a renewal before it sends the next renewal. */
 function unansweredMs({ ttlMs }: Lease): number {
   return Math.min(unansweredMaxMs, ttlMs / renewalsPerTtl);
 }

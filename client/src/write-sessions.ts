@@ -176,8 +176,9 @@ export class WriteSessions {
   }
 
   /**
-   * Opening a session is a write. On slow disks it may need more than the client's usual timeout, so it gets twice the time
-   * after each timeout, as far as the write can wait. It does not get all that time at once, because other writes wait too.
+   * Opening a session is a write, and can take longer than the client's timeout on slow disks. The timeout of an attempt
+   * therefore doubles after each attempt that timed out, up to the time that the caller has left. The first attempt is
+   * short, because all writes of the client wait for it, also if it went to a member that hangs.
    */
   #attemptTimeoutMs(remainingMs: number): number {
     return Math.max(this.#timeoutMs, Math.min(remainingMs, this.#timeoutMs * 2 ** this.#timeouts));

@@ -1,9 +1,8 @@
 import { createHash } from "node:crypto";
-import { setTimeout as wait } from "node:timers/promises";
 import { decodeLeases, encodeLeases, OPTIONAL_KINDS_FROM, sectionKinds } from "@rstore/proto/backup/sections";
 import type { Client } from "../../client.ts";
+import { LongTimer } from "../../long-timer.ts";
 import type { BackupPart } from "../../read-backup.ts";
-import { timerMaxMs } from "../../timer-max.ts";
 import { messageFrom } from "../exit-codes.ts";
 import { BackupError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
@@ -280,10 +279,17 @@ export class Follower {
 
 /** Waits for a time of `performance.now()`, or until the signal is aborted. */
 async function waitUntil(dueMs: number, signal: AbortSignal): Promise<void> {
-  do {
-    const leftMs = Math.max(0, dueMs - performance.now());
-    await wait(Math.min(leftMs, timerMaxMs), undefined, { signal }).catch(() => {});
-  } while (!signal.aborted && performance.now() < dueMs);
+  if (signal.aborted) return;
+  await new Promise<void>((resolve) => {
+    const end = () => {
+      timer.clear();
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = new LongTimer(end);
+    timer.set(dueMs - performance.now());
+    signal.addEventListener("abort", end);
+  });
 }
 
 /**
