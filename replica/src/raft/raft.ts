@@ -31,7 +31,8 @@ import {
 /**
  * The election timeout is multiplied by these factors in the first, second and later terms without a leader. Each new
  * term needs a disk write on every voter, so with slow disks or links an election can take longer than the timeout.
- * Without a longer wait, each election would be ended by the next. A single split vote causes no longer wait.
+ * With a fixed timeout, each election would then be ended by the next. The first two factors are 1, because one split
+ * vote is normal and should not delay the failover.
  */
 const ELECTION_BACKOFF = [1, 1, 2, 4, 8];
 

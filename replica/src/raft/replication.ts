@@ -204,9 +204,10 @@ export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
 }
 
 /**
- * The commit index of a heartbeat relies on what this member has acknowledged. An old copy of its disk can have other
- * entries there, which the leader had replaced (B2). So the index counts only as far as the logs are known to agree.
- * They agree completely if the last entry is of the leader's term (Raft §5.3).
+ * Limits the commit index of a heartbeat to the entries that are known to be the leader's. The leader assumes that this
+ * member still has the entries that it acknowledged. A member that runs on an old copy of its disk can have other entries
+ * at these indexes, which were never committed (B2). If the last entry has the leader's term, all entries are the
+ * leader's (Raft §5.3).
  */
 function checkedCommit({ log, term, agreedIndex }: Raft, commit: bigint): bigint {
   // An index beyond the log shows that entries are lost. It is passed on, so that the member stops.

@@ -1,55 +1,24 @@
-import type { Logger } from "../log.ts";
-import type { Status } from "../raft/status.ts";
 import type { Entry } from "../raft/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
 import type { ClusterVersion } from "./cluster-version.ts";
 import type { Compactor } from "./compactor.ts";
-import type { ReplicaConfig } from "./config.ts";
 import type { DiskWatch } from "./disk-watch.ts";
-import type { RuntimeLimits } from "./limits.ts";
 import { LogMove } from "./log-move.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
 import type { SnapshotSender } from "./snapshot-sender.ts";
+import { StallCheck, type StallCheckParts } from "./stall-check.ts";
 import type { StateMachine } from "./state-machine.ts";
 import { StoreRenewal } from "./store-renewal.ts";
 
-interface HousekeepingParts {
+interface HousekeepingParts extends StallCheckParts {
   readonly directory: DataDirectory;
-  readonly config: ReplicaConfig;
   readonly disk: DiskWatch;
-  readonly limits: RuntimeLimits;
   readonly machine: StateMachine;
   readonly snapshotSender: SnapshotSender;
   readonly compactor: Compactor;
   readonly clusterVersion: ClusterVersion;
-  readonly status: () => Status;
-  readonly isLeader: () => boolean;
-  readonly handOver: () => Promise<void>;
-  /** The start of the oldest write to the log in progress; undefined if there is none. */
-  readonly writingSinceMs: () => number | undefined;
   readonly random: () => number;
-  readonly log: Logger;
   readonly metrics: RuntimeMetrics;
-  readonly failed: (error: unknown) => void;
-}
-
-/**
- * A stalled leader stays until its write has taken this many times as long as another voter needed. On shared storage
- * all disks are slow at once, and a write can wait for the one before it. Another leader would be no faster then, and its
- * election would stop reads and writes for the time of several disk writes.
- */
-const SLOWER_FACTOR = 3;
-
-/** Election timeouts for which a stalled leader stays at most after another voter has stored its log. */
-const STAY_MAX_TIMEOUTS = 6;
-
-/** Whether another voter that answers has the whole log of this leader on its disk. */
-function isStoredElsewhere(status: Status): boolean {
-  const { voters } = status.configuration.configuration;
-  return status.members.some(
-    ({ id, recentActive, match }) =>
-      id !== status.id && recentActive && voters.includes(id) && match === status.lastIndex,
-  );
 }
 
 /** The periodic work of a member on its log, snapshots and disk. */
@@ -57,11 +26,9 @@ export class Housekeeping {
   readonly #parts: HousekeepingParts;
   readonly #renewal: StoreRenewal;
   readonly #logMove: LogMove;
+  readonly #stallCheck: StallCheck;
   #nextMs = 0;
   #nextHandOverMs = 0;
-  #nextStallMs = 0;
-  /** The last write that another voter completed first: its start, and its age when that was noticed. */
-  #overtaken: { readonly sinceMs: number; readonly afterMs: number } | undefined;
   /** Bytes written to the log since the last check of the disk. */
   #appendedBytes = 0;
 
@@ -69,6 +36,7 @@ export class Housekeeping {
     this.#parts = parts;
     this.#renewal = new StoreRenewal(parts);
     this.#logMove = new LogMove(parts);
+    this.#stallCheck = new StallCheck(parts);
   }
 
   /** The time at which `tick` has work. */
@@ -81,7 +49,7 @@ export class Housekeeping {
   }
 
   tick(nowMs: number): void {
-    this.#checkStall(nowMs);
+    this.#stallCheck.tick(nowMs);
     if (nowMs < this.#nextMs) {
       if (this.#isEarlyCheckDue()) this.#makeRoom(nowMs);
       return;
@@ -108,28 +76,6 @@ export class Housekeeping {
     this.#appendedBytes = 0;
     this.#compactLog();
     this.#checkDisk(nowMs);
-  }
-
-  /**
-   * A leader whose disk is stalled transfers its leadership if another voter is much faster, long before the
-   * deadline ends the process (B12). The number of its writes in progress is bounded, so all writes of clients wait for
-   * the disk. Checked at each tick while a write is in progress.
-   */
-  #checkStall(nowMs: number): void {
-    const { config, limits, log, isLeader, handOver, writingSinceMs, failed } = this.#parts;
-    const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
-    const sinceMs = writingSinceMs() ?? nowMs;
-    const tookMs = nowMs - sinceMs;
-    // The comparison begins early, so that a leader with fast followers waits no longer than `allowedMs`.
-    if (tookMs < allowedMs / SLOWER_FACTOR / 2 || nowMs < this.#nextStallMs || !isLeader()) return;
-    if (!isStoredElsewhere(this.#parts.status())) return;
-    if (this.#overtaken?.sinceMs !== sinceMs) this.#overtaken = { sinceMs, afterMs: tookMs };
-    const { afterMs } = this.#overtaken;
-    const stayMs = Math.min(SLOWER_FACTOR * afterMs, afterMs + STAY_MAX_TIMEOUTS * config.electionTimeoutMs);
-    if (tookMs < Math.max(allowedMs, stayMs)) return;
-    this.#nextStallMs = nowMs + allowedMs;
-    log.record("disk.stalled", { tookMs });
-    handOver().catch(failed);
   }
 
   /** Verifies records in the background, including those that are never read (B7). */

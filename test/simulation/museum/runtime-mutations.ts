@@ -179,7 +179,7 @@ export const runtimeMutations: readonly Mutation[] = [
   {
     name: "leads-on-with-a-disk-that-stands-still",
     faults: ["B12"],
-    file: "runtime/housekeeping.ts",
+    file: "runtime/stall-check.ts",
     search: "if (tookMs < Math.max(allowedMs, stayMs)) return;",
     replace: "if (tookMs < Math.max(allowedMs, stayMs) || nowMs > 0) return;",
     outsideOfSimulation:
