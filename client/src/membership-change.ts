@@ -199,7 +199,7 @@ async function waitCaughtUp(client: Client, ids: readonly bigint[], options: Cha
 export async function replaceMembers(
   client: Client,
   change: { readonly add: readonly Newcomer[]; readonly remove: readonly bigint[] },
-  options: ChangeOptions,
+  options: ChangeOptions & { readonly beforePromotion: () => Promise<void> },
 ): Promise<void> {
   const promote = change.add.map(({ id }) => id);
   const { members } = await client.listMembers();
@@ -215,6 +215,7 @@ export async function replaceMembers(
   if (withoutVote.length > 0) {
     options.onProgress?.(`waiting for ${names(withoutVote)} to catch up`);
     await waitCaughtUp(client, promote, options);
+    await options.beforePromotion();
   }
   const removed = members.filter(({ id }) => change.remove.includes(id));
   const steps = [

@@ -101,3 +101,35 @@ it("a learner reports the voters that it can't connect to, so that it can be che
     return disconnectedVoters.length === 1 && disconnectedVoters[0] === memberId;
   });
 });
+
+it("a new member that reaches only the leader gets no vote if the cluster could then elect no leader", async () => {
+  const cluster = await clusterForTest(3, { proxied: true });
+  const endpoints = cluster.replicas.map(({ clientUrl }) => clientUrl).join(",");
+  const leader = await cluster.leader();
+  const followers = cluster.replicas.filter((replica) => replica !== leader);
+  const newcomer = await cluster.addReplica();
+  for (const follower of followers) cluster.links!.refuse(newcomer.name, follower.name);
+  const add = ["member", "add", "--peer-url", newcomer.advertisedPeerUrl];
+
+  const refused = await rstore(endpoints, ...add, "--replace", followers[0]!.name, "--wait", "8s");
+  const missing = `${newcomer.name} has no connection to ${followers[1]!.name}`;
+  expect(refused.stderr).toContain(`could elect no leader, because ${missing}.`);
+  expect(refused.code).toBe(4);
+
+  cluster.links!.heal();
+  expect((await rstore(endpoints, ...add)).code).toBe(0);
+});
+
+it("the replacement of a lost member does not wait for connections, and warns of those that are missing", async () => {
+  const cluster = await clusterForTest(3, { proxied: true });
+  const leader = await cluster.leader();
+  const [lost, other] = cluster.replicas.filter((replica) => replica !== leader);
+  const newcomer = await cluster.addReplica();
+  cluster.links!.refuse(newcomer.name, other!.name);
+  await lost!.kill();
+
+  const add = ["member", "add", "--peer-url", newcomer.advertisedPeerUrl, "--replace", lost!.name];
+  const { code, stderr } = await rstore(leader.clientUrl, ...add);
+  expect(stderr).toContain(`warning: ${newcomer.name} has no connection to ${other!.name},`);
+  expect(code).toBe(0);
+});

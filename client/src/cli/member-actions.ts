@@ -15,7 +15,7 @@ import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
-import { refuseWithoutSuccessor, warnOfMissingLinks } from "./missing-links.ts";
+import { refuseWithoutSuccessor, waitForSuccessor, warnOfMissingLinks } from "./missing-links.ts";
 import { table } from "./output.ts";
 
 function memberJson(member: Member, list: MemberList): unknown {
@@ -63,12 +63,13 @@ async function printList(context: CommandContext, list: MemberList): Promise<voi
 }
 
 /** A failure of this call must not be reported as a change that was not applied. */
-async function printListAfterChange(context: CommandContext, client: Client): Promise<void> {
+async function printListAfterChange(context: CommandContext, client: Client): Promise<MemberList> {
   const list = await client.listMembers().catch((cause: unknown) => {
     const message = `the change has taken effect, but the members can't be listed: ${messageFrom(cause)}`;
     throw new CliError(exitCodes.error, message, { cause });
   });
   await printList(context, list);
+  return list;
 }
 
 export async function listMembers(context: CommandContext, serializable: boolean): Promise<void> {
@@ -103,16 +104,29 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
     const list = await client.listMembers();
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.length === 0) return printList(context, list);
-    const options = changeOptions(context, flags.wait);
     if (flags.learner === true) {
       context.progress(`adding ${newcomer.name} as learner`);
-      await changeConfiguration(client, { learners: [newcomer] }, options);
+      await changeConfiguration(client, { learners: [newcomer] }, changeOptions(context, flags.wait));
+      await printListAfterChange(context, client);
     } else {
-      await refuseWithoutSuccessor(context, list, { remove, promote: [newcomer.id] });
-      await replaceMembers(client, { add: [newcomer], remove }, options);
+      await changeVoters(context, client, list, { add: [newcomer], remove }, flags.wait);
     }
-    await printListAfterChange(context, client);
   });
+}
+
+async function changeVoters(
+  context: CommandContext,
+  client: Client,
+  list: MemberList,
+  { add, remove }: { readonly add: readonly Newcomer[]; readonly remove: readonly bigint[] },
+  timeoutMs: number,
+): Promise<void> {
+  const change = { remove, promote: add.map(({ id }) => id) };
+  await refuseWithoutSuccessor(context, list, change);
+  const beforePromotion = () => waitForSuccessor(context, client, change, timeoutMs);
+  await replaceMembers(client, { add, remove }, { ...changeOptions(context, timeoutMs), beforePromotion });
+  const changed = await printListAfterChange(context, client);
+  if (add.length > 0) await warnOfMissingLinks(context, changed);
 }
 
 function peerOptions({ options, peerTls }: CommandContext): PeerCallOptions {
@@ -236,7 +250,8 @@ export async function changeMembers(
     const ids = texts.map((text) => memberFrom(present, text).id);
     if (change === "remove") await refuseWithoutSuccessor(context, present, { remove: ids, promote: [] });
     await changeConfiguration(client, { [change]: ids }, changeOptions(context, timeoutMs));
-    await printListAfterChange(context, client);
+    const changed = await printListAfterChange(context, client);
+    if (change === "promote") await warnOfMissingLinks(context, changed);
   });
 }
 
@@ -257,9 +272,7 @@ export async function setMembers(
     }
     for (const { id } of add) keep.add(id);
     const remove = present.members.map(({ id }) => id).filter((id) => !keep.has(id));
-    await refuseWithoutSuccessor(context, present, { remove, promote: add.map(({ id }) => id) });
-    await replaceMembers(client, { add, remove }, changeOptions(context, timeoutMs));
-    await printListAfterChange(context, client);
+    await changeVoters(context, client, present, { add, remove }, timeoutMs);
   });
 }
 

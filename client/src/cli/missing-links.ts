@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { idText } from "../bytes.ts";
+import type { Client } from "../client.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodes } from "./exit-codes.ts";
@@ -8,6 +9,12 @@ const statusMaxMs = 1_000;
 /** Members take a moment to dial one that has just started or joined. */
 const dialMaxMs = 3_000;
 const pollMs = 200;
+const advice = "check firewalls, DNS and certificates for the peer ports";
+
+interface VoterChange {
+  readonly remove: readonly bigint[];
+  readonly promote: readonly bigint[];
+}
 
 interface MissingLink {
   readonly from: Member;
@@ -35,20 +42,20 @@ async function askLinks(context: CommandContext, voters: readonly Member[]): Pro
   );
 }
 
-/** Asks for up to `dialMaxMs`, and describes the missing connections if `isHarmful` held for all of that time. */
-async function lastingHarm(
-  context: CommandContext,
-  voters: readonly Member[],
-  isHarmful: (missing: readonly MissingLink[]) => boolean,
-): Promise<string | undefined> {
-  const deadlineMs = performance.now() + dialMaxMs;
+function describe(missing: readonly MissingLink[]): string {
   const nameOf = ({ name, id }: Member) => name || idText(id);
+  return missing.map(({ from, to }) => `${nameOf(from)} has no connection to ${nameOf(to)}`).join(", ");
+}
+
+/** Repeats `findHarm` until it finds none. Returns the harm that is left after `maxMs`. */
+async function lastingHarm(
+  findHarm: () => Promise<string | undefined>,
+  maxMs = dialMaxMs,
+): Promise<string | undefined> {
+  const deadlineMs = performance.now() + maxMs;
   for (;;) {
-    const missing = await askLinks(context, voters);
-    if (missing.length === 0 || !isHarmful(missing)) return undefined;
-    if (performance.now() >= deadlineMs) {
-      return missing.map(({ from, to }) => `${nameOf(from)} has no connection to ${nameOf(to)}`).join(", ");
-    }
+    const harm = await findHarm();
+    if (harm === undefined || performance.now() >= deadlineMs) return harm;
     await sleep(pollMs);
   }
 }
@@ -57,36 +64,80 @@ function isActive({ progress }: Member): boolean {
   return progress?.active !== false;
 }
 
+function votersAfter({ members }: MemberList, { remove, promote }: VoterChange): bigint[] {
+  const staying = members.filter(({ id, kind }) => kind === "voter" && !remove.includes(id));
+  return [...new Set([...staying.map(({ id }) => id), ...promote])];
+}
+
+/** Whether these voters could elect a leader without the present one. Those that are no members yet count as running. */
+function hasSuccessor(list: MemberList, voters: readonly bigint[], missing: readonly MissingLink[]): boolean {
+  const isDown = (id: bigint) => list.members.some((member) => member.id === id && !isActive(member));
+  const live = voters.filter((id) => id !== list.header.leaderId && !isDown(id));
+  const isCut = (a: bigint, b: bigint) => missing.some(({ from, to }) => from.id === a && to.id === b);
+  const votesFor = (a: bigint) => live.filter((b) => !isCut(a, b) && !isCut(b, a)).length;
+  return live.some((id) => 2 * votesFor(id) > voters.length);
+}
+
+function activeOf({ members }: MemberList, ids: readonly bigint[]): Member[] {
+  return members.filter((member) => ids.includes(member.id) && isActive(member));
+}
+
 /** People often move leadership before they stop a member. The remaining voters must then be able to reach each other. */
 export async function warnOfMissingLinks(context: CommandContext, list: MemberList): Promise<void> {
   const voters = list.members.filter(({ kind }) => kind === "voter");
-  const harm = await lastingHarm(context, voters, () => true);
+  const harm = await lastingHarm(async () => {
+    const missing = await askLinks(context, voters);
+    return missing.length === 0 ? undefined : describe(missing);
+  });
   if (harm === undefined) return;
-  context.progress(
-    `warning: ${harm}, so the cluster may have no leader if you stop a member: check firewalls, DNS and certificates for the peer ports`,
-  );
+  context.progress(`warning: ${harm}, so the cluster may have no leader if you stop a member: ${advice}`);
 }
 
 /**
  * Refuses to remove the leader if none of the remaining voters reaches a majority of them. The leader can't tell, because it
- * knows only its own connections. The members in `promote` are assumed to reach all others.
+ * knows only its own connections. Newcomers that are no members yet are assumed to reach all others.
  */
 export async function refuseWithoutSuccessor(
   context: CommandContext,
   list: MemberList,
-  change: { readonly remove: readonly bigint[]; readonly promote: readonly bigint[] },
+  change: VoterChange,
 ): Promise<void> {
   if (!change.remove.includes(list.header.leaderId)) return;
-  const stays = ({ id, kind }: Member) => kind === "voter" && !change.remove.includes(id);
-  const voterIds = new Set([...list.members.filter(stays).map(({ id }) => id), ...change.promote]);
-  const staying = list.members.filter(stays).filter(isActive);
-  const liveIds = [...new Set([...staying.map(({ id }) => id), ...change.promote])];
-  const harm = await lastingHarm(context, staying, (missing) => {
-    const isCut = (a: bigint, b: bigint) => missing.some(({ from, to }) => from.id === a && to.id === b);
-    const votesFor = (a: bigint) => liveIds.filter((b) => !isCut(a, b) && !isCut(b, a)).length;
-    return liveIds.every((id) => 2 * votesFor(id) <= voterIds.size);
+  const voters = votersAfter(list, change);
+  const harm = await lastingHarm(async () => {
+    const missing = await askLinks(context, activeOf(list, voters));
+    return missing.length === 0 || hasSuccessor(list, voters, missing) ? undefined : describe(missing);
   });
   if (harm === undefined) return;
   const message = `the remaining voters could elect no leader, because ${harm}: nothing was changed. Check firewalls, DNS and certificates for their peer ports`;
+  throw new CliError(exitCodes.notApplied, message);
+}
+
+/**
+ * Holds a promotion back while missing connections would leave the new voters unable to elect a leader. Learners that
+ * reach only the leader catch up, but don't count in an election. A change that keeps the leader does not wait if the
+ * present voters can't elect another leader either, as when it replaces a lost member.
+ */
+export async function waitForSuccessor(
+  context: CommandContext,
+  client: Client,
+  change: VoterChange,
+  timeoutMs: number,
+): Promise<void> {
+  const findHarm = async () => {
+    const list = await client.listMembers();
+    const before = votersAfter(list, { remove: [], promote: [] });
+    const after = votersAfter(list, change);
+    const missing = await askLinks(context, activeOf(list, [...before, ...after]));
+    if (hasSuccessor(list, after, missing) || !hasSuccessor(list, after, [])) return undefined;
+    if (after.includes(list.header.leaderId) && !hasSuccessor(list, before, missing)) return undefined;
+    return describe(missing.filter(({ from, to }) => after.includes(from.id) && after.includes(to.id)));
+  };
+  const first = await lastingHarm(findHarm, Math.min(dialMaxMs, timeoutMs));
+  if (first === undefined) return;
+  context.progress(`waiting for connections: ${first}`);
+  const harm = await lastingHarm(findHarm, timeoutMs - dialMaxMs);
+  if (harm === undefined) return;
+  const message = `the new voters could elect no leader, because ${harm}. New members stay without a vote, and the voters are unchanged: ${advice}, then run the command again`;
   throw new CliError(exitCodes.notApplied, message);
 }
