@@ -25,6 +25,7 @@ export function replicaAlerts(timing: Timing): Alert[] {
     membersDisconnected(timing),
     replicaRestarts(timing),
     dataCorrupt(timing),
+    directoryNotWritable(timing),
     storeFetchedAgain(timing),
     memoryNearLimit(timing),
     certificateExpires(timing),
@@ -178,6 +179,22 @@ function dataCorrupt(timing: Timing): Alert {
       { series: problem("store-lost"), at: "5m" },
       { series: exits(74), at: "70m" },
     ],
+  };
+}
+
+function directoryNotWritable(timing: Timing): Alert {
+  return {
+    name: "RstoreDirectoryNotWritable",
+    // A mistaken chown often reaches all hosts, whose replicas then end at about the same time.
+    severity: "critical",
+    expr: `max ${byReplica} (rstore_replica_problem{kind="directory-denied"}) == 1`,
+    for: timing.duration("1m"),
+    summary: `${aReplica} may no longer write to its data directory`,
+    description:
+      `The owner or the permissions of the data directory of ${aReplica} have changed. It serves with its open files, and ends ` +
+      "when it needs a new one. Give the directory back to its user, and don't restart it before that.",
+    fires: [{ series: problem("directory-denied"), at: "5m", labels: replicaLabels(0) }],
+    quiet: [{ series: problem("directory-lost"), at: "5m" }],
   };
 }
 

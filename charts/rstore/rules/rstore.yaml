@@ -180,6 +180,15 @@ groups:
           summary: The data of a replica of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} is damaged
           description: "A replica of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} has a damaged, outdated or lost disk, or its state differs from its leader's: its problem or its last exit code says which."
           runbook: docs/runbooks/replicas.md#rstoredatacorrupt
+      - alert: RstoreDirectoryNotWritable
+        expr: max by (namespace, store, replica) (rstore_replica_problem{kind="directory-denied"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} may no longer write to its data directory"
+          description: The owner or the permissions of the data directory of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} have changed. It serves with its open files, and ends when it needs a new one. Give the directory back to its user, and don't restart it before that.
+          runbook: docs/runbooks/replicas.md#rstoredirectorynotwritable
       - alert: RstoreStoreFetchedAgain
         expr: max by (namespace, store, replica) (rstore_replica_problem{kind="store-lost"}) == 1 or max by (namespace, store, replica) (label_replace(kube_pod_container_status_last_terminated_exitcode{container="replica"} == 74, "replica", "$1", "pod", "(.+)") * on (namespace, replica) group_left (store) max by (namespace, store, replica) (up{job="rstore"} * 0 + 1)) unless on (namespace, store, replica) (min_over_time(rstore_replica_ready[1h]) == 1 and on (namespace, store, replica) time() - process_start_time_seconds{job="rstore"} > 3600)
         for: 1m

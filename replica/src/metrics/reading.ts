@@ -16,6 +16,7 @@ export const problemKinds = [
   "disk-low",
   "disk-full",
   "directory-lost",
+  "directory-denied",
   "certificate",
 ] as const;
 

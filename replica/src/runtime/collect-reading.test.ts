@@ -54,6 +54,7 @@ function read(change: {
   disk?: object;
   refused?: boolean;
   isInPlace?: boolean;
+  isWritable?: boolean;
   tlsProblems?: readonly string[];
 }) {
   const sample = replicaReading();
@@ -80,7 +81,7 @@ function read(change: {
     replica,
     lifecycle,
     disk: { report: { ...report, ...change.disk } },
-    place: { isInPlace: change.isInPlace ?? true },
+    place: { isInPlace: change.isInPlace ?? true, isWritable: change.isWritable ?? true },
     tls: { problems: () => change.tlsProblems ?? [] },
     clock: { nowMs: () => 5000 },
     transport: { stats: () => [peerReading(2n), peerReading(3n)] },
@@ -90,6 +91,10 @@ function read(change: {
 
 it("a data directory that was deleted under a serving replica is a problem in the metrics", () => {
   expect(read({ isInPlace: false })).toMatchObject({ ready: true, problems: ["directory-lost"] });
+});
+
+it("a data directory that a serving replica may no longer write to is a problem in the metrics", () => {
+  expect(read({ isWritable: false })).toMatchObject({ ready: true, problems: ["directory-denied"] });
 });
 
 describe("failures that a leader tolerates", () => {

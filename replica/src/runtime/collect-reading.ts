@@ -15,7 +15,7 @@ export interface ReadingParts {
   readonly replica: Replica;
   readonly lifecycle: Lifecycle;
   readonly disk: DiskWatch;
-  readonly place: { readonly isInPlace: boolean };
+  readonly place: { readonly isInPlace: boolean; readonly isWritable: boolean };
   readonly tls: { problems(): readonly string[] };
   readonly clock: Pick<Clock, "nowMs">;
   readonly transport: { stats(): readonly PeerStats[] };
@@ -60,6 +60,7 @@ function problemsOf(
     "disk-low": state === "low" && reason === "disk",
     "disk-full": state === "full",
     "directory-lost": !place.isInPlace,
+    "directory-denied": !place.isWritable,
     certificate: tls.problems().length > 0,
   };
   return (Object.keys(holds) as ProblemKind[]).filter((kind) => holds[kind]);

@@ -51,7 +51,7 @@ test("reports a folder that the replica may no longer write to, until it may aga
   denied.add(layout.log);
   const problem = expect.stringContaining(`may no longer write to ${layout.log},`);
   await vi.waitFor(() => expect(watch.problems()).toEqual([problem]));
-  expect(watch.isInPlace).toBe(true);
+  expect(watch).toMatchObject({ isInPlace: true, isWritable: false });
   denied.delete(layout.log);
   await vi.waitFor(() => expect(watch.problems()).toEqual([]));
 });

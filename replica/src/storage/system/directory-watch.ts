@@ -39,6 +39,10 @@ export class DirectoryWatch {
     return this.#isInPlace;
   }
 
+  get isWritable(): boolean {
+    return this.#denied === undefined;
+  }
+
   problems(): readonly string[] {
     if (!this.#isInPlace) {
       return [
