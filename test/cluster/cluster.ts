@@ -19,6 +19,8 @@ export interface ClusterOptions {
   readonly proxied?: boolean;
   /** Node.js flags for the replica with this name, such as --cpu-prof. */
   readonly nodeFlags?: (name: string) => readonly string[];
+  /** A command that executes the Node.js of every replica, such as setpriv. */
+  readonly launcher?: readonly string[];
   /** The program of every replica. By default that of this checkout. */
   readonly binary?: string;
   /** For calls to peer ports with TLS. */
@@ -81,7 +83,7 @@ export class Cluster {
 
   /** Starts another blank replica. It becomes a member only by `change`. */
   async addReplica(settings: ReplicaSettings = {}): Promise<ReplicaProcess> {
-    const { nodeFlags, binary, administrator } = this.#options;
+    const { nodeFlags, launcher, binary, administrator } = this.#options;
     // The name is assigned before the first await, so that replicas that are added concurrently have different names.
     const name = `r${++this.#named}`;
     const replica = await ReplicaProcess.create({
@@ -89,6 +91,7 @@ export class Cluster {
       directory: this.directory,
       settings: { ...this.#options.settings, ...settings },
       ...(nodeFlags !== undefined && { nodeFlags: nodeFlags(name) }),
+      ...(launcher !== undefined && { launcher }),
       ...(binary !== undefined && { binary }),
       ...(administrator !== undefined && { administrator }),
     });

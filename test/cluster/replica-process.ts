@@ -26,6 +26,8 @@ export interface ReplicaProcessOptions {
   readonly peerAdvertise?: string;
   /** Node.js flags, such as --cpu-prof. */
   readonly nodeFlags?: readonly string[];
+  /** A command that executes Node.js in its own process, such as setpriv. */
+  readonly launcher?: readonly string[];
   /** Another program instead of that of this checkout. */
   readonly binary?: string;
   /** For calls to the peer port with TLS. */
@@ -151,19 +153,16 @@ export class ReplicaProcess {
   spawn(): void {
     if (this.#child !== undefined) throw new Error(`${this.name} runs already`);
     const log = openSync(this.logPath, "a");
-    const child = spawn(
+    const { launcher = [], nodeFlags = [], binary = replicaBinary } = this.#options;
+    const [program, ...argv] = [
+      ...launcher,
       process.execPath,
-      [
-        ...(this.#options.nodeFlags ?? []),
-        this.#options.binary ?? replicaBinary,
-        ...this.flags,
-        "--supervised",
-      ],
-      {
-        stdio: ["pipe", log, log],
-        env: cleanEnvironment(),
-      },
-    );
+      ...nodeFlags,
+      binary,
+      ...this.flags,
+      "--supervised",
+    ];
+    const child = spawn(program, argv, { stdio: ["pipe", log, log], env: cleanEnvironment() });
     closeSync(log);
     child.stdin!.on("error", () => {});
     this.#child = child;

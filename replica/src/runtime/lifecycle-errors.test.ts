@@ -10,3 +10,8 @@ test("a diverged replica ends with its own exit code and says what to do (B14)",
   expect(fatal.message).toContain("after entry 64 this replica's state has hash a, the leader's b");
   expect(fatal.message).toContain("remove the member and add a new, empty one");
 });
+
+test("a replica that may not use a file of its data directory advises chown, and reports no bug", () => {
+  const denied = Object.assign(new Error("EACCES: permission denied, mkdir '/data/tmp'"), { code: "EACCES" });
+  expect(asFatal(denied)).toMatchObject({ exitCode: 72, message: expect.stringContaining("chown -R") });
+});

@@ -1,7 +1,8 @@
 import { DivergedError } from "../apply/state-hashes.ts";
 import { FatalError } from "../errors.ts";
 import { LostEntriesError } from "../raft/log.ts";
-import { diskReason } from "../storage/io-error.ts";
+import { deniedError } from "../storage/fatal-gate.ts";
+import { diskReason, isDenied } from "../storage/io-error.ts";
 import { StorageError } from "../storage/types.ts";
 import { ReplicaError } from "./replica-api.ts";
 
@@ -38,5 +39,6 @@ export function asFatal(error: unknown): FatalError {
   if (error instanceof Error && error.name === "UnknownFormatError") {
     return new FatalError("unknownFormat", message, { cause: error });
   }
+  if (isDenied(error)) return deniedError(error);
   return new FatalError(diskReason(error) ?? "internal", message, { cause: error });
 }

@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import { FatalError } from "../errors.ts";
+import { isDenied } from "./io-error.ts";
 import type { FileSystem, Machine, OpenFile, Space } from "./machine.types.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import type { StorageFaults, StorageUsage } from "./types.ts";
@@ -67,7 +68,12 @@ export async function measureSpace(
  * the only copies of the data in their open files.
  */
 function unlessDeleted(error: unknown): undefined {
-  if (!(error instanceof FatalError) || error.reason !== "directoryUnusable") throw error;
+  if (!(error instanceof FatalError) || error.reason !== "directoryUnusable") unlessDenied(error);
+}
+
+/** A process also goes on after a mistaken `chown`, which can be undone without a restart. DirectoryWatch reports it. */
+function unlessDenied(error: unknown): undefined {
+  if (!isDenied(error)) throw error;
 }
 
 /** Measures the free space and decides which writes are accepted. Simultaneous calls of `check` share one result. */
@@ -122,7 +128,7 @@ export class DiskSpace {
     this.#byDisk = byDisk;
     const byQuota = usedBytes >= quotaBytes ? "low" : "ok";
     if (byDisk === "full" && hasReserve) {
-      await releaseReserve(files, reserveFile);
+      await releaseReserve(files, reserveFile).catch(unlessDenied);
       hasReserve = false;
     }
     if (byDisk !== "full" && !hasReserve && freeBytes > reserveBytes + lowBytes) {
@@ -223,7 +229,7 @@ async function makeReserve(machine: Machine, path: string, bytes: number): Promi
     return true;
   } catch {
     await file?.close().catch(() => undefined);
-    await files.remove(path);
+    await files.remove(path).catch(unlessDenied);
     return false;
   }
 }

@@ -1,6 +1,7 @@
 /** LMDB reports errno values as `code` (those of Linux here); node:fs reports their names. */
 const fullCodes = new Set<unknown>([28, 27, 122, "ENOSPC", "EFBIG", "EDQUOT"]);
 const failedCodes = new Set<unknown>([5, "EIO"]);
+const deniedCodes = new Set<unknown>([13, "EACCES"]);
 
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID: the file is damaged. */
 const damageCodes = new Set<unknown>([-30797, -30796, -30793]);
@@ -18,6 +19,11 @@ function codeOf(error: unknown): unknown {
 /** Whether the write failed for lack of space. */
 export function isFull(error: unknown): boolean {
   return fullCodes.has(codeOf(error));
+}
+
+/** Whether the owner or the permissions of a file forbid the call. */
+export function isDenied(error: unknown): boolean {
+  return deniedCodes.has(codeOf(error));
 }
 
 export function isDamage(error: unknown): boolean {
