@@ -91,6 +91,8 @@ export class Raft {
   keptPreVote: KeptPreVote | undefined;
   /** Follower: appends have shown that the log agrees with that of this term's leader up to this index. */
   agreedIndex = 0n;
+  /** Follower: heartbeats have shown that this member acknowledged the log up to this index to this term's leader. */
+  acknowledgedIndex = 0n;
 
   /** Campaigns since the start: pre-votes, and elections. */
   preVotesStarted = 0;
@@ -249,6 +251,7 @@ export class Raft {
       this.vote = NO_MEMBER;
       this.#leaderlessTerms += 1;
       this.agreedIndex = 0n;
+      this.acknowledgedIndex = 0n;
     }
     this.votes.clear();
     this.tracker.clear();

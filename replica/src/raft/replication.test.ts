@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { describeMessage } from "./describe.ts";
+import { LostEntriesError } from "./log.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { configuration, entry, SoloMember } from "./solo-member.ts";
 
@@ -107,4 +108,13 @@ test("a heartbeat commits an older entry only if the same leader has confirmed i
     solo.node.step({ type: "Heartbeat", from: 2n, to: 1n, term, commit: 2n, readSequence: 0n });
     expect(solo.node.status().commit).toBe(commit);
   }
+});
+
+test("a member stops if it has another entry than the one that it acknowledged to this leader (B2)", () => {
+  expect(() => heartbeatAfterStart(2n).append(2n, 3n, [3n, 2n], [])).toThrow(LostEntriesError);
+});
+
+test("an append that does not match is only rejected if it is beyond the acknowledged entries, or of a later leader", () => {
+  expect(() => heartbeatAfterStart(2n).append(2n, 3n, [3n, 3n], [])).not.toThrow();
+  expect(() => heartbeatAfterStart(2n).append(3n, 4n, [4n, 2n], [])).not.toThrow();
 });

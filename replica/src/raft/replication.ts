@@ -1,4 +1,5 @@
 import { assert } from "../assert.ts";
+import { LostEntriesError } from "./log.ts";
 import { higher, lower } from "./position.ts";
 import { jointPosition } from "./quorum/joint.ts";
 import type { Raft } from "./raft.ts";
@@ -157,6 +158,10 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
+    // The leader never sends acknowledged entries again, so this member could never catch up (B2).
+    if (previousIndex <= raft.acknowledgedIndex) {
+      throw new LostEntriesError(`entry ${previousIndex} is not the leader's entry of term ${previousTerm}`);
+    }
     refuse(raft, message);
     return;
   }
@@ -198,6 +203,7 @@ function refuse(raft: Raft, message: AppendEntries): void {
 
 export function handleHeartbeat(raft: Raft, message: Heartbeat): void {
   raft.commitTo(checkedCommit(raft, message.commit));
+  raft.acknowledgedIndex = higher(raft.acknowledgedIndex, message.commit);
   const { id: from, term } = raft;
   const { from: to, readSequence } = message;
   raft.send({ type: "HeartbeatResponse", from, to, term, readSequence });

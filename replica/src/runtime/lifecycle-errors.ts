@@ -33,7 +33,7 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {
-    const why = `the log ends before entries that this member had acknowledged (${message}): it may be an old copy. Remove the member from the cluster and add a new, empty one`;
+    const why = `the log lacks entries that this member had acknowledged (${message}): it may be an old copy. Remove the member from the cluster and add a new, empty one`;
     return new FatalError("corruptLog", why, { cause: error });
   }
   if (error instanceof Error && error.name === "UnknownFormatError") {
