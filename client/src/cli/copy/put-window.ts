@@ -19,6 +19,8 @@ interface Pending {
 export class PutWindow<T extends Item = Item> {
   readonly #put: (item: T) => Promise<void>;
   readonly #byKey = new Map<string, Promise<void>>();
+  /** Items that follow a put of their key. Each has the line of the first item that it has replaced. */
+  readonly #waiting = new Map<string, { item: T; readonly pending: Pending }>();
   /** Ordered by line. */
   #pending: Pending[] = [];
   #bytes = 0;
@@ -55,14 +57,38 @@ export class PutWindow<T extends Item = Item> {
 
   /** Resolves when another put may start. */
   async add(line: number, item: T): Promise<void> {
-    const { key, value } = item;
-    const id = Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
-    const size = key.length + value.length;
-    while (this.#isFull(size) || this.#byKey.has(id)) await this.#change();
+    const id = idOf(item);
+    while (this.#isFull(sizeOf(item)) || this.#byKey.has(id)) await this.#change();
     this.#throwFailure();
+    this.#start(id, item, this.#admit(line, item));
+  }
+
+  /**
+   * Like `add`, but does not wait for a put of the same key. The newest item that was added during that put follows it,
+   * and the others are skipped.
+   */
+  async addNewest(line: number, item: T): Promise<void> {
+    const id = idOf(item);
+    while (this.#isFull(sizeOf(item))) await this.#change();
+    this.#throwFailure();
+    const skipped = this.#waiting.get(id);
+    if (skipped !== undefined) {
+      this.#bytes += sizeOf(item) - sizeOf(skipped.item);
+      skipped.item = item;
+    } else if (this.#byKey.has(id)) this.#waiting.set(id, { item, pending: this.#admit(line, item) });
+    else this.#start(id, item, this.#admit(line, item));
+  }
+
+  #admit(line: number, item: T): Pending {
     const pending: Pending = { line, isDone: false };
     this.#pending.push(pending);
-    this.#bytes += size;
+    this.#bytes += sizeOf(item);
+    return pending;
+  }
+
+  #start(id: string, item: T, pending: Pending): void {
+    const { line } = pending;
+    const { key } = item;
     const done = this.#put(item)
       .then(
         () => {
@@ -76,7 +102,10 @@ export class PutWindow<T extends Item = Item> {
       )
       .then(() => {
         this.#byKey.delete(id);
-        this.#bytes -= size;
+        this.#bytes -= sizeOf(item);
+        const next = this.#waiting.get(id);
+        this.#waiting.delete(id);
+        if (next !== undefined && this.#failure === undefined) this.#start(id, next.item, next.pending);
         this.#advance();
         this.#wake.resolve();
         this.#wake = Promise.withResolvers();
@@ -111,4 +140,12 @@ export class PutWindow<T extends Item = Item> {
   #throwFailure(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
+}
+
+function idOf({ key }: Item): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
+}
+
+function sizeOf({ key, value }: Item): number {
+  return key.length + value.length;
 }

@@ -76,6 +76,20 @@ test("a follower that compaction ends has no put under way, which could replace 
   expect(order).toEqual(["put", "end"]);
 });
 
+test("a follower skips to the newest value of a key that changes faster than rstore writes", async () => {
+  const written: bigint[] = [];
+  const range = etcdWith(async function* () {
+    for (let revision = 3n; revision <= 100n; revision++) yield putAt(revision);
+  });
+  const window = new PutWindow<Change & { modRevision?: bigint }>(async ({ modRevision }) => {
+    // All messages of the watch arrive before this turn of the event loop ends.
+    await new Promise(setImmediate);
+    written.push(modRevision!);
+  });
+  await runUntil(new Follower(range, window, 2n), 100n);
+  expect(written).toEqual([3n, 4n, 100n]);
+});
+
 test("a follower says why etcd does not answer, until it answers again", async () => {
   const range = etcdWith(async function* (_, attempt) {
     if (attempt === 1) throw refusedConnection;

@@ -22,7 +22,10 @@ const patienceMs = 60_000;
 
 type WatchRequest = MessageInitShape<typeof WatchRequestSchema>;
 
-/** Watches etcd and writes its changes to rstore. Changes of one key keep their order. */
+/**
+ * Watches etcd and writes its changes to rstore. Changes of one key keep their order. If a key changes faster than rstore
+ * writes, values in between are skipped.
+ */
 export class Follower {
   readonly #range: EtcdRange;
   readonly #window: PutWindow<Change>;
@@ -183,7 +186,7 @@ export class Follower {
     if (this.#window.isIdle) this.#written = this.#received;
     for (const { kv, isDeleted } of newestOfEach(events, until)) {
       this.#changes++;
-      await this.#window.add(Number(kv.modRevision), { ...this.#range.name(kv), isDeleted });
+      await this.#window.addNewest(Number(kv.modRevision), { ...this.#range.name(kv), isDeleted });
     }
     const last = events.at(-1)?.kv?.modRevision;
     const sent = last === undefined ? this.#announced : fragment ? last - 1n : last;
