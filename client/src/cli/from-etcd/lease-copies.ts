@@ -112,9 +112,7 @@ export class LeaseCopies {
         ([, { ttlMs, renewedMs, bridgedMs = renewedMs }]) => nowMs - bridgedMs > ttlMs / 2,
       );
       for (const [, copy] of overdue) copy.bridgedMs = nowMs;
-      for (let at = 0; at < overdue.length; at += renewalsMax) {
-        await this.#rstore.keepAliveAll(overdue.slice(at, at + renewalsMax).map(([id]) => id));
-      }
+      await Promise.all(batchesOf(overdue.map(([id]) => id)).map((ids) => this.#rstore.keepAliveAll(ids)));
       await pause(tendEveryMs, undefined, { signal }).catch(() => {});
     }
   }
@@ -126,9 +124,8 @@ export class LeaseCopies {
 
   /** Revokes copies without keys whose originals have ended. A program that starts may grant the same id again. */
   async revokeEnded(): Promise<void> {
-    const ids = [...this.#ended.keys()];
-    for (let at = 0; at < ids.length; at += renewalsMax) {
-      await Promise.all(ids.slice(at, at + renewalsMax).map((id) => this.#revokeIfUnused(id)));
+    for (const ids of batchesOf([...this.#ended.keys()])) {
+      await Promise.all(ids.map((id) => this.#revokeIfUnused(id)));
     }
   }
 
@@ -164,21 +161,30 @@ export class LeaseCopies {
     return true;
   }
 
+  /** A renewal is a write. If each batch waited for the one before, the last copies could expire meanwhile. */
   async #renew(isDue: (copy: Copy) => boolean): Promise<void> {
     const due = [...this.#copies].flatMap(([id, copy]) => (isDue(copy) ? [id] : []));
-    for (let at = 0; at < due.length; at += renewalsMax) {
-      const ids = due.slice(at, at + renewalsMax);
+    const writes: Promise<void>[] = [];
+    for (const ids of batchesOf(due)) {
       const areThere = await Promise.all(ids.map((id) => this.exists(id)));
       const alive = ids.filter((_, i) => areThere[i]);
       for (const id of ids) if (!alive.includes(id)) this.#end(id);
       if (alive.length === 0) continue;
-      const renewedMs = performance.now();
-      const ttls = await this.#rstore.keepAliveAll(alive);
-      for (const [i, id] of alive.entries()) {
-        const ttlMs = Number(ttls[i] ?? 0n);
-        if (ttlMs === 0) this.lose(id);
-        else this.#copies.set(id, { ttlMs, renewedMs, missedMs: this.#copies.get(id)?.missedMs });
-      }
+      const write = this.#renewInRstore(alive);
+      // Without a handler, a failure before the end of this loop would end the process.
+      write.catch(() => {});
+      writes.push(write);
+    }
+    await Promise.all(writes);
+  }
+
+  async #renewInRstore(ids: readonly bigint[]): Promise<void> {
+    const renewedMs = performance.now();
+    const ttls = await this.#rstore.keepAliveAll(ids);
+    for (const [i, id] of ids.entries()) {
+      const ttlMs = Number(ttls[i] ?? 0n);
+      if (ttlMs === 0) this.lose(id);
+      else this.#copies.set(id, { ttlMs, renewedMs, missedMs: this.#copies.get(id)?.missedMs });
     }
   }
 
@@ -196,4 +202,10 @@ export class LeaseCopies {
     );
     return TTL < 0n ? 0 : Number(grantedTTL) * 1_000;
   }
+}
+
+function batchesOf(ids: readonly bigint[]): bigint[][] {
+  const batches: bigint[][] = [];
+  for (let at = 0; at < ids.length; at += renewalsMax) batches.push(ids.slice(at, at + renewalsMax));
+  return batches;
 }
