@@ -5,6 +5,7 @@ import type { EtcdClient } from "./etcd-client.ts";
 import type { EtcdRange } from "./etcd-range.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { Mirror } from "./mirror.ts";
+import { QueueOrder } from "./queue-order.ts";
 
 test.each([
   ["renews its lease and writes nothing", 60_000n, []],
@@ -59,4 +60,59 @@ test.each(["get", "put", "delete"])("a follower reports that its %s waits for rs
   answer.resolve({ revision: 1n });
   await window.settled();
   expect(vi.getTimerCount()).toBe(0);
+});
+
+/**
+ * Reorders a queue that rstore has in reverse. The store applies all waiting writes in one flush, in the order that
+ * `arrange` gives them. Resolves to the number of flushes, and to the keys in the order in which they were created.
+ */
+async function reorderQueue(leases: readonly bigint[], arrange: <T>(writes: T[]) => T[]) {
+  const stored = new Set(leases.toReversed().map((lease) => `queue/${lease}`));
+  const waiting: (() => void)[] = [];
+  let [revision, flushes] = [0n, 0];
+  function flush(): void {
+    flushes++;
+    for (const apply of arrange(waiting.splice(0))) apply();
+  }
+  function write(change: () => unknown): Promise<object> {
+    if (waiting.length === 0) setImmediate(flush);
+    return new Promise((resolve) => {
+      waiting.push(() => {
+        change();
+        resolve({ revision: ++revision });
+      });
+    });
+  }
+  const keyspace = {
+    put: (key: Uint8Array) => write(() => stored.add(Buffer.from(key).toString())),
+    delete: (key: Uint8Array) => write(() => stored.delete(Buffer.from(key).toString())),
+  };
+  const queues = new QueueOrder();
+  for (const lease of leases) {
+    const key = Buffer.from(`queue/${lease}`);
+    queues.add({ key, value: key, lease, createRevision: lease, modRevision: lease }, 10_000n - lease);
+  }
+  await new Mirror({
+    range: {} as EtcdRange,
+    client: { prefix: () => keyspace } as unknown as Client,
+    destination: new Uint8Array(0),
+    leases: { ensure: async () => true } as unknown as LeaseCopies,
+    deleteExtra: false,
+    patienceMs: 60_000,
+    onSilence: () => {},
+  }).reorder(queues);
+  return { flushes, order: [...stored] };
+}
+
+const manyLeases = Array.from({ length: 1_000 }, (_, at) => BigInt(1_000 + at));
+
+test("the keys of a long queue share their flushes when they are created again", async () => {
+  const { flushes, order } = await reorderQueue(manyLeases, (writes) => writes);
+  expect(order).toEqual(manyLeases.map((lease) => `queue/${lease}`));
+  expect(flushes).toBeLessThan(50);
+});
+
+test("a queue gets its order although rstore applies concurrent writes in another one", async () => {
+  const { order } = await reorderQueue(manyLeases, (writes) => writes.toReversed());
+  expect(order).toEqual(manyLeases.map((lease) => `queue/${lease}`));
 });

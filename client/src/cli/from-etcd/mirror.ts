@@ -21,6 +21,8 @@ const keyMaxBytes = 1_024;
 const putUsualMaxBytes = 1_536 * 1_024;
 /** Keys whose last write a follower remembers. */
 const rememberedMax = 10_000;
+/** Keys of queues that are deleted and created again together. */
+const reorderedMax = 100;
 
 /** A write to rstore. */
 export type Change = EtcdKey & { readonly isDeleted: boolean };
@@ -218,12 +220,34 @@ export class Mirror {
     return { keys, different, kept, expired, queues };
   }
 
-  /** Creates keys again, one at a time, so that each lock and election has the same holder and order as in etcd. */
+  /**
+   * Creates keys again, so that each lock and election has the same holder and order as in etcd. Registries of services
+   * name their keys in the same way, and may have thousands.
+   */
   async reorder(queues: QueueOrder): Promise<void> {
-    for (const key of queues.misplaced()) {
-      await this.#write({ ...key, isDeleted: true });
-      await this.#write({ ...key, isDeleted: false });
+    const keys = [...queues.misplaced()];
+    for (let at = 0, count = 1; at < keys.length; ) {
+      const ordered = await this.#createAgain(keys.slice(at, at + count));
+      at += ordered;
+      count = Math.min(2 * ordered, reorderedMax);
     }
+  }
+
+  /**
+   * Concurrent puts are usually applied in their order, but not always. Resolves to the number of keys before the first
+   * one that was created too early, which is at least 1.
+   */
+  async #createAgain(keys: readonly StoredKey[]): Promise<number> {
+    await Promise.all(keys.map((key) => this.#write({ ...key, isDeleted: true })));
+    const states = await Promise.all(keys.map((key) => this.#write({ ...key, isDeleted: false })));
+    let newest = 0n;
+    for (const [at, { modRevision }] of states.entries()) {
+      // A key whose lease has expired in etcd is not written.
+      if (modRevision === 0n) continue;
+      if (modRevision < newest) return at;
+      newest = modRevision;
+    }
+    return keys.length;
   }
 
   /** Finds keys that programs have changed in etcd after a revision. Ignores keys that ended with their leases. */
