@@ -252,6 +252,18 @@ test("an import fails if a lease has ended in rstore after its keys were compare
   expect(await run()).toMatchObject({ code: 1, stdout: "", stderr });
 });
 
+test("an import names the cause of keys that are missing because their lease has expired in rstore", async () => {
+  from.leases.add(7n);
+  from.put("a", "1", 7n);
+  fakeLeases();
+  // The lease expires before the first put, and again after the second one, whose key is therefore not stored.
+  vi.spyOn(Keyspace.prototype, "put")
+    .mockRejectedValueOnce(new RstoreError("lease-not-found", "the lease has ended"))
+    .mockResolvedValueOnce({ revision: 2n } as never);
+  const stderr = expect.stringMatching(/writes too slowly for the TTL.*differ in the key "a"/s);
+  expect(await run()).toMatchObject({ code: 1, stderr });
+});
+
 // The deadline is shorter than the retries of a call to etcd.
 test("a failed import does not wait for etcd's answer about a lease", { timeout: 45_000 }, async () => {
   from.leases.add(7n);

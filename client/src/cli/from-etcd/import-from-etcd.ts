@@ -32,6 +32,8 @@ const patienceMs = 60_000;
 const passesMax = 10;
 const stoppedAdvice =
   "the import has stopped, and the keys that it has written stay in rstore. Fix the error below. Then, if no program writes to rstore yet, run the import again with --overwrite. It writes only what differs";
+const lostLeaseHint =
+  "a lease expired in rstore but not in etcd, and rstore deleted its keys. If this happens again, rstore writes too slowly for the TTL of the lease: look for flush.slow in the logs of the replicas";
 const corruptWarning =
   'warning: etcd has the alarm CORRUPT: its members have different data, and the import copies and compares the data of the member that answers. Run "etcdctl endpoint hashkv --cluster", and import only from the members that have the hash of the majority';
 
@@ -337,13 +339,14 @@ class EtcdImport {
   async #compare(revision: bigint): Promise<bigint> {
     const { context, options, leases, mirror } = this.#parts;
     // The comparison finds the keys of leases that were lost before it.
-    leases.takeLost();
+    const hadLost = leases.takeLost();
     const bar = new ProgressBar(context.io, "comparing");
     const { keys, different, kept, expired, queues } = await mirror
       .compare(revision, (done, total) => bar.show(done, total))
       .finally(() => bar.clear());
     this.#total.keys = keys;
     if (different.count > 0) {
+      if (hadLost || leases.takeLost()) context.progress(lostLeaseHint);
       const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again with --overwrite`;
       throw new AdvisedError(exitCodes.error, message);
     }
