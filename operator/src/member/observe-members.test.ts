@@ -84,6 +84,15 @@ describe("the report of a replica", () => {
   });
 
   it.each([
+    ["this member has not completed a write for more than 1.5 s, so it stores nothing", true],
+    ["no leader is known", undefined],
+  ])("tells a stalled disk from the problem: %s", async (problem, isStalled) => {
+    const address = await serve({ identity: () => stamped, status: () => ({ header, problems: [problem] }) });
+    const { answer } = await observeReplica(address, asNamed);
+    expect(answer?.kind === "member" ? answer.isDiskStalled : "no member").toBe(isStalled);
+  });
+
+  it.each([
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],
     [

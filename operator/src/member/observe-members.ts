@@ -61,7 +61,8 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const answer = { kind: "member", memberId, clusterId, incarnation, leaderless, refused } as const;
   const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
   const links = disconnectedVoters.length > 0 && { disconnectedVoters };
-  return { answer: { ...answer, ...(full && { full }), ...(logEnd && { logEnd }), ...links }, status };
+  const disk = { ...(full && { full }), ...(isDiskStalled(status) && { isDiskStalled: true }) };
+  return { answer: { ...answer, ...disk, ...(logEnd && { logEnd }), ...links }, status };
 }
 
 /** Only without a leader is it sure that the log does not grow. */
@@ -79,6 +80,11 @@ function fullnessOf(status: StatusResponse | undefined): "quota" | "disk" | unde
   if (status.problems.some((problem) => /\bdisk is (?:almost )?full\b/.test(problem))) return "disk";
   const { storeBytesQuota, storeBytesUsed } = status;
   return storeBytesQuota > 0n && storeBytesUsed >= storeBytesQuota ? "quota" : undefined;
+}
+
+/** A stalled disk is reported as a problem, too. */
+function isDiskStalled(status: StatusResponse | undefined): boolean {
+  return status?.problems.some((problem) => problem.includes("has not completed a write")) === true;
 }
 
 /**

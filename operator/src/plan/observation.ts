@@ -163,6 +163,8 @@ export type Report =
       readonly refused?: boolean;
       /** What is full. As a leader the replica refuses puts. */
       readonly full?: "quota" | "disk";
+      /** The write that is in progress has taken more than 1.5 election timeouts. */
+      readonly isDiskStalled?: boolean;
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */

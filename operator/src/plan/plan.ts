@@ -39,6 +39,7 @@ import {
   planStops,
 } from "./slots.ts";
 import { findSharedNode } from "./spread.ts";
+import { findStalledDisks } from "./stalled-disks.ts";
 import type { Step } from "./step.ts";
 import { explainTwoClusters } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
@@ -63,7 +64,12 @@ export function plan(input: PlanInput): Plan {
   const outcome = mergeOutcomes([planAll(view), input.deleting ? {} : findMissingLinks(view)]);
   const standing = input.deleting
     ? []
-    : [...findFullStore(view), ...findUnreportedNodes(view), ...(input.findings ?? [])];
+    : [
+        ...findFullStore(view),
+        ...findStalledDisks(view),
+        ...findUnreportedNodes(view),
+        ...(input.findings ?? []),
+      ];
   const findings = [...(outcome.findings ?? []), ...standing];
   const steps = possibleSteps(input, [
     ...withoutRepeats(outcome.steps ?? []),

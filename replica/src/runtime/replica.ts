@@ -160,7 +160,7 @@ export class Replica implements ReplicaApi, StateReads {
     return `this replica is the only voter of its cluster, and ${peerUrl} in its --join ${finding} see "Two clusters" in docs/guide/backup.md`;
   }
 
-  /** Such a member answers, and stores and acknowledges nothing (B12). */
+  /** Such a member answers, and stores and acknowledges nothing (B12). The operator recognizes this text. */
   #stalledDisk(): string | undefined {
     if (this.#lifecycle.member?.isDiskStalled !== true) return undefined;
     const { config, limits } = this.#parts;

@@ -276,6 +276,11 @@ const degraded = {
       "The disk of a member is almost full. Puts are refused while this member leads, so it hands over to one with room, unless the disks of a majority are almost full.",
     action: "Delete keys and compact, remove other files from the disk, or raise `spec.storage.size`.",
   },
+  DiskStalled: {
+    meaning:
+      "A write to the disk has taken more than 1.5 election timeouts on the leader, or on so many voters that the others are no majority. Writes are slow, or time out and may still be applied. The status shows one moment, so this reason can come and go, and an idle store does not show it.",
+    action: "See [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
+  },
   TwoBudgets: {
     meaning:
       "Another PodDisruptionBudget selects the store's pods. Kubernetes evicts no pod that has two (error 500), so drains and rolling changes wait for ever.",

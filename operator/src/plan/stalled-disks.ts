@@ -1,0 +1,29 @@
+import type { MemberId } from "../api/v1alpha1/types.ts";
+import { type Finding, trouble } from "./outcome.ts";
+import { hasMajority } from "./quorum-guard.ts";
+import { describeSlots } from "./slots.ts";
+import type { View } from "./view.ts";
+
+/**
+ * Reports stalled disks that writes have to wait for. If all disks are slow, no member falls behind the leader, so nothing
+ * else in the status shows that writes time out. A stalled follower that the majority does not need is left out.
+ */
+export function findStalledDisks(view: View): readonly Finding[] {
+  const voters = view.voters.map(({ id }) => id);
+  const stalled = voters.filter((id) => isDiskStalled(view, id));
+  if (stalled.length === 0) return [];
+  const working = new Set([...view.live].filter((id) => !stalled.includes(id)));
+  const isLeaderStalled = stalled.some((id) => id === view.configuration?.leader);
+  if (!isLeaderStalled && hasMajority(voters, working)) return [];
+  const slots = describeSlots(
+    view,
+    stalled.flatMap((id) => view.slotOf(id) ?? []).sort((a, b) => a - b),
+  );
+  const message = `writes are slow or time out, because they wait for the disk of ${slots}: look at the disks, and at \`rstore status\``;
+  return [trouble("DiskStalled", message)];
+}
+
+function isDiskStalled(view: View, id: MemberId): boolean {
+  const report = view.slot(view.slotOf(id) ?? -1)?.report;
+  return report?.kind === "member" && report.memberId === id && report.isDiskStalled === true;
+}
