@@ -48,6 +48,7 @@ import type { DataDirectory } from "./storage/types.ts";
 import { startTracing } from "./tracing/start-tracing.ts";
 import { dialPeers } from "./transport/http2/dial-peers.ts";
 import { createPeerServer } from "./transport/http2/peer-server.ts";
+import { limitsFromSettings } from "./transport/limits.ts";
 import { peerPortCalls } from "./transport/peer-port-call.ts";
 import { createPeerTransport } from "./transport/peer-transport.ts";
 import { version } from "./version.ts";
@@ -86,7 +87,7 @@ export async function startReplica(
   const opened = await openDirectory(config, log, metrics, failed);
   const place = await DirectoryWatch.start(layoutOf(config.dataDir));
   const tracing = await startTracing({ ...config, version, log });
-  const peerLimits = { deadPeerMs: config.missedHeartbeats * config.heartbeatIntervalMs };
+  const peerLimits = limitsFromSettings(config);
   const dial = dialPeers(tls.peers, clock, log);
   const { lifecycle, replica, handler, transport, disk, intake } = await assembleReplica({
     ...opened,

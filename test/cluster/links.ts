@@ -1,16 +1,30 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import { Writable } from "node:stream";
 import { freePort } from "./ports.ts";
+
+/** Passes the bytes and the end of a connection on to `socket` after a delay. */
+function delayed(socket: Socket, delayMs: number): Writable {
+  if (delayMs === 0) return socket;
+  const later = (act: () => void, done: () => void) => {
+    setTimeout(act, delayMs);
+    done();
+  };
+  return new Writable({
+    write: (chunk, _encoding, done) => later(() => socket.write(chunk), done),
+    destroy: (_error, done) => later(() => socket.destroy(), done),
+  });
+}
 
 /** One direction of a connection. While it is held, its bytes and its end are delayed. */
 class Flow {
   readonly from: string;
   readonly to: string;
   readonly #source: Socket;
-  readonly #sink: Socket;
+  readonly #sink: Writable;
   #held = false;
 
-  constructor(from: string, to: string, source: Socket, sink: Socket) {
+  constructor(from: string, to: string, source: Socket, sink: Writable) {
     this.from = from;
     this.to = to;
     this.#source = source;
@@ -65,6 +79,7 @@ export class Links {
   readonly #cut = new Set<string>();
   readonly #refused = new Set<string>();
   readonly #flows = new Set<Flow>();
+  #delayMs = 0;
 
   /** Adds a proxy for a replica. Returns the URL to advertise. */
   async add(end: LinkEnd): Promise<string> {
@@ -87,6 +102,11 @@ export class Links {
   /** Ends new connections from `from` to `to` at once, like a firewall. `to` can still connect to `from`. */
   refuse(from: string, to: string): void {
     this.#refused.add(linkName(from, to));
+  }
+
+  /** Delays both directions of all connections that are made from now on. */
+  delay(oneWayMs: number): void {
+    this.#delayMs = oneWayMs;
   }
 
   /** Cuts all links between the two groups, in both directions. */
@@ -140,8 +160,8 @@ export class Links {
     const outbound = connect({ host: "127.0.0.1", port: target.peerPort, noDelay: true });
     inbound.setNoDelay(true);
     for (const flow of [
-      new Flow(from, target.name, inbound, outbound),
-      new Flow(target.name, from, outbound, inbound),
+      new Flow(from, target.name, inbound, delayed(outbound, this.#delayMs)),
+      new Flow(target.name, from, outbound, delayed(inbound, this.#delayMs)),
     ]) {
       this.#flows.add(flow);
       flow.hold(this.#cut.has(linkName(flow.from, flow.to)));

@@ -26,7 +26,10 @@ export const limits = {
   movedPeerMs: 5000,
   /** Most callers outside of the known configuration that are answered. */
   callersMax: 16,
-  /** Deadline of the read by which a member checks whether it has caught up. */
+  /**
+   * Deadline of the read by which a member checks whether it has caught up. A longer election timeout takes its place,
+   * because the read needs two round trips between members.
+   */
   catchUpAskMs: 1000,
   /** Election timeouts that a change of the voters waits for its majority to catch up. */
   catchUpTimeouts: 2,

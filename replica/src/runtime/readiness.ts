@@ -75,9 +75,9 @@ export class Readiness {
   confirm(): void {
     if (this.#caughtUp !== "no" || this.#leader === "unknown") return;
     this.#caughtUp = "asking";
-    const { clock, limits, reads } = this.#parts;
+    const { clock, limits, reads, electionTimeoutMs } = this.#parts;
     reads
-      .add(clock.nowMs() + limits.catchUpAskMs, () => {})
+      .add(clock.nowMs() + Math.max(limits.catchUpAskMs, electionTimeoutMs), () => {})
       .then(
         () => {
           this.#caughtUp = "yes";

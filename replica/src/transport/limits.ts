@@ -66,6 +66,28 @@ const defaultPeerLimits: PeerLimits = {
   backoffMaxMs: 1_000,
 };
 
+/** The default timeouts are made for this election timeout. */
+const USUAL_ELECTION_TIMEOUT_MS = 1_000;
+/** Timeouts grow by at most this factor, because a member retries an address that does not answer only after them. */
+const TIMEOUT_MAX_FACTOR = 5;
+
+/** The limits that follow from settings. A long election timeout shows that round trips between members may be long. */
+export function limitsFromSettings(settings: {
+  readonly missedHeartbeats: number;
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+}): Partial<PeerLimits> {
+  const factor = Math.min(
+    Math.max(1, settings.electionTimeoutMs / USUAL_ELECTION_TIMEOUT_MS),
+    TIMEOUT_MAX_FACTOR,
+  );
+  return {
+    deadPeerMs: settings.missedHeartbeats * settings.heartbeatIntervalMs,
+    connectTimeoutMs: Math.round(factor * defaultPeerLimits.connectTimeoutMs),
+    helloTimeoutMs: Math.round(factor * defaultPeerLimits.helloTimeoutMs),
+  };
+}
+
 /** Adds the defaults and checks the relations between limits. */
 export function peerLimits(overrides: Partial<PeerLimits> = {}): PeerLimits {
   const limits: PeerLimits = { ...defaultPeerLimits, ...overrides };

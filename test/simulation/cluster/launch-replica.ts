@@ -4,6 +4,7 @@ import type { Member } from "@rstore/replica/internal/runtime/member";
 import type { Replica } from "@rstore/replica/internal/runtime/replica";
 import { noMetrics } from "@rstore/replica/internal/runtime/runtime-metrics";
 import { openDataDirectory } from "@rstore/replica/internal/storage/open-data-directory";
+import { limitsFromSettings } from "@rstore/replica/internal/transport/limits";
 import type { PeerHandler, PeerHello, PeerTransport } from "@rstore/replica/internal/transport/types";
 import type { SimNetwork } from "../network/types.ts";
 import type { PeerMemory } from "../plan/peer-memory.ts";
@@ -57,7 +58,6 @@ export class LaunchedReplica implements RunningReplica {
     const { slot, life, clock, random, failed } = this.#parts;
     const log = createProcessLogger(world, slot.name);
     const machine = slot.disk.machine(life);
-    const deadPeerMs = settings.config.missedHeartbeats * settings.config.heartbeatIntervalMs;
     const directory = await openDataDirectory(slot.disk.directory, {
       machine,
       randomBytes: (size) => random.bytes(size),
@@ -95,7 +95,7 @@ export class LaunchedReplica implements RunningReplica {
           handler: watchAdmissions(handler, (hello) =>
             admitted(slot.index, hello, memory.admitted(life, hello)),
           ),
-          limits: { deadPeerMs },
+          limits: limitsFromSettings(settings.config),
         }),
     });
     this.#assembled.lifecycle.start(this.#assembled.transport);
