@@ -24,6 +24,7 @@ import { START_GRACE_SECONDS } from "./rolling-change.ts";
 import { describeWaiting } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
+  hasLastingCopy,
   isDiskGoing,
   isNodeThere,
   isStaleDisk,
@@ -182,17 +183,6 @@ function canSpare(view: View, id: MemberId): boolean {
   const voters = view.voters.map((voter) => voter.id);
   const isReady = (one: MemberId): boolean => view.slot(view.slotOf(one) ?? -1)?.replica?.ready === true;
   return canLose(voters, isReady(id) ? new Set([...view.live].filter(isReady)) : view.live, id);
-}
-
-/**
- * Whether a live voter has a volume that outlives its process. Otherwise a majority is not enough: somebody may be
- * deleting the other pods right now, and the plan would end the last copy of the data.
- */
-function hasLastingCopy(view: View): boolean {
-  return view.voters.some(({ id }) => {
-    const slot = view.slot(view.slotOf(id) ?? -1);
-    return view.live.has(id) && slot !== undefined && !isDiskGoing(slot);
-  });
 }
 
 function noLastingCopy(view: View): Finding {

@@ -2,7 +2,7 @@ import { millisecondsFromTimestamp, timestampFromMilliseconds } from "../api/v1a
 import type { ScaleOutStatus } from "../api/v1alpha1/types.ts";
 import type { Slot } from "./observation.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
-import { highestVoterSlot, isConfigured, orderedSlots, type View } from "./view.ts";
+import { hasLastingCopy, highestVoterSlot, isConfigured, orderedSlots, type View } from "./view.ts";
 
 const RETRY_AFTER_SECONDS = 600;
 const RETRY_AT_MOST_SECONDS = 24 * 3_600;
@@ -65,7 +65,10 @@ function continueGrowth(view: View, record: ScaleOutStatus): Growth {
     (millisecondsFromTimestamp(record.startedTime) ?? now) + spec.catchUpDeadlineSeconds * 1_000;
   const isLate = now >= deadline;
   // A new store keeps its learners, which have the only other copies of its data.
-  if (isLate && status.settledReplicas !== undefined) return giveUp(view, record);
+  // So does a store whose voters run on deleted volumes: only the copies of its learners would outlive their pods.
+  const needsLearners =
+    status.settledReplicas === undefined || (view.learners.length > 0 && !hasLastingCopy(view));
+  if (isLate && !needsLearners) return giveUp(view, record);
   const message = `scale out from ${record.from} to ${record.target} replicas`;
   return {
     wanted: spec.replicas,

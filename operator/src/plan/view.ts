@@ -148,6 +148,17 @@ export function isDiskGoing({ claim }: Slot): boolean {
   return claim === undefined || claim.deleting;
 }
 
+/**
+ * Whether a live voter has a volume that outlives its process. Otherwise a majority is not enough: somebody may be
+ * deleting the other pods right now, and the plan would end the last copy of the data.
+ */
+export function hasLastingCopy(view: View): boolean {
+  return view.voters.some(({ id }) => {
+    const slot = view.slot(view.slotOf(id) ?? -1);
+    return view.live.has(id) && slot !== undefined && !isDiskGoing(slot);
+  });
+}
+
 /** Whether the node is not known to be lost or unreachable. */
 export function isNodeThere({ node }: Slot): boolean {
   return node.state === "ok" || node.state === "unknown";

@@ -196,6 +196,35 @@ conditions:
   Progressing: "True ScalingOut: scale out from 1 to 3 replicas; new members are catching up: slot 2 (Unschedulable)"
   Degraded: "True PodUnschedulable: the process of slot 2 is not running: Unschedulable"
 ---
+title: "a late scale-out is not given up while a learner has the only volume that was not deleted"
+given:
+  now: 10501
+  spec: { replicas: 4 }
+  status: { scaleOut: { generation: 1, target: 4, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a b c, learners: d, leader: c }
+  budget: { minAvailable: 2, voters: [ 0, 1, 2 ] }
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b, claim: deleting }
+    - { says: member c, claim: deleting }
+    - { says: member d, disconnected: a b }
+steps: []
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 4 replicas; new members get no vote yet, because the larger store could elect no new leader: there is no connection between store-0 and store-3, and there is no connection between store-1 and store-3"
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: a new member gets the data first"
+---
+title: "a store of one on a deleted claim keeps the learner that has its data, however late another one is"
+given:
+  now: 10501
+  spec: { replicas: 3 }
+  status: { settledReplicas: 1, scaleOut: { generation: 1, target: 3, from: 1, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b }
+  slots: [ { says: member a, claim: deleting }, { says: member b }, { says: silent 600, replica: Unschedulable } ]
+steps: []
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; new members are catching up: slot 2 (Unschedulable)"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up; the process of slot 2 is not running: Unschedulable"
+---
 title: "an edit of spec still keeps a claim whose former data was set aside by a reset"
 given:
   generation: 2
