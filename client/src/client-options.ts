@@ -11,6 +11,7 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
   /** If no part of its answer arrives within this time, a read is tried on another replica, which gets twice the time. */
   readonly readAttemptTimeoutMs?: number;
+  /** After this time without a connection, a call is tried again. 2 s by default. A connection that opens later is still used. */
   readonly connectTimeoutMs?: number;
   /**
    * Learn the members of the cluster, so that the client keeps working when the given endpoints are replaced. On by

@@ -3,15 +3,22 @@ import { createServer, type ServerHttp2Stream } from "node:http2";
 import * as net from "node:net";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { expect, test, vi } from "vitest";
-import { connectWith } from "./connection.ts";
+import { Connection, connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { clientOf, ends, failure, replica } from "./testing/client-harness.ts";
+import { DistantProxy } from "./testing/distant-proxy.ts";
 import type { FakeReplica } from "./testing/fake-replica.ts";
 import { ForgetfulProxy } from "./testing/forgetful-proxy.ts";
 import { callUnary } from "./unary.ts";
 
 async function proxyTo(fake: FakeReplica): Promise<ForgetfulProxy> {
   const proxy = await new ForgetfulProxy(fake.url).start();
+  ends.push(() => proxy.stop());
+  return proxy;
+}
+
+async function distantReplica(roundTripMs: number): Promise<DistantProxy> {
+  const proxy = await new DistantProxy((await replica()).url, roundTripMs).start();
   ends.push(() => proxy.stop());
   return proxy;
 }
@@ -77,6 +84,41 @@ test("a connection that was idle for long is checked before a write uses it", as
   proxy.forget();
   await write();
   expect(proxy.connections).toBe(2);
+});
+
+test("calls use a connection that opens after the timeout for connecting", async () => {
+  const client = clientOf([await distantReplica(300)], { connectTimeoutMs: 100, timeoutMs: 10_000 });
+  await client.put("a", "1");
+  expect((await client.get("a")).keyValue).toBeDefined();
+});
+
+test("only one connection to a silent replica stays open after the timeout for connecting", async () => {
+  const closed: net.Socket[] = [];
+  const server = net.createServer((socket) => socket.resume().on("close", () => closed.push(socket)));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  ends.push(() => server.close());
+  const url = `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
+  const connection = new Connection(url, { connectTimeoutMs: 200 });
+  for (let i = 0; i < 3; i++) await expect(connection.open()).rejects.toThrow("no connection within 200 ms");
+  await expect.poll(() => closed.length).toBe(2);
+  await connection.close();
+  await expect.poll(() => closed.length).toBe(3);
+});
+
+test("a connection whose round trip is longer than the time for pings is kept", async () => {
+  const proxy = await distantReplica(1_500);
+  const connect = connectWith({ connectTimeoutMs: 60_000, pingIntervalMs: 200, silenceMaxMs: 0 });
+  const endpoints = new Endpoints([proxy.url], connect);
+  ends.push(() => endpoints.close());
+  const options = {
+    write: true,
+    timeoutMs: 20_000,
+    pick: () => endpoints.at(proxy.url),
+    header: () => undefined,
+  };
+  // The second call checks the connection with a ping before it is sent.
+  for (let i = 0; i < 2; i++) await callUnary(endpoints, KvService.method.compact, { revision: 1n }, options);
+  expect(proxy.connections).toBe(1);
 });
 
 test.each([0, 1, 2])(

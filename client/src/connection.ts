@@ -20,6 +20,11 @@ export class Connection implements ReplicaConnection {
   readonly #onSilent: () => void;
   /** The connection for new calls. */
   #session: Session | undefined;
+  /**
+   * A connection that has not opened in time, and goes on connecting in case the replica is far away. A longer timeout
+   * would instead delay callers at a replica that is down, and the next attempt when the replica is back.
+   */
+  #late: Session | undefined;
   /** Includes replaced connections that still have calls in progress. */
   readonly #sessions = new Set<Session>();
   /** Streams use a separate connection, so that their data does not delay calls. */
@@ -98,13 +103,33 @@ export class Connection implements ReplicaConnection {
 
   #connect(): Session {
     if (this.#closed) throw clientClosed();
-    const session = new Session(this.url, this.#options, {
+    const session: Session = new Session(this.url, this.#options, {
       onSilent: this.#onSilent,
-      onClose: () => this.#sessions.delete(session),
+      onLate: () => {
+        this.#late ??= session;
+        return this.#late === session;
+      },
+      onLateOpen: () => this.#adopt(session),
+      onClose: () => {
+        if (this.#late === session) this.#late = undefined;
+        this.#sessions.delete(session);
+      },
     });
     this.#sessions.add(session);
     this.#session = session;
     return session;
+  }
+
+  /** Takes a connection that has opened late, unless a newer one is open. Callers that wait for a newer one retry. */
+  #adopt(late: Session): void {
+    this.#late = undefined;
+    const newer = this.#session?.usable === true && this.#session !== late ? this.#session : undefined;
+    if (newer?.isOpen === true) {
+      late.retire();
+      return;
+    }
+    this.#session = late;
+    newer?.destroy("an earlier connection has opened first");
   }
 }
 

@@ -39,18 +39,23 @@ export const defaultConnectionOptions: ConnectionOptions = {
 export interface SessionEvents {
   /** Calls are in progress, and the replica has not answered a ping for a short time. */
   readonly onSilent: () => void;
+  /** The connection has not opened in time, and its callers have failed. Returns whether it may go on connecting. */
+  readonly onLate: () => boolean;
+  /** The connection has opened after `onLate`. */
+  readonly onLateOpen: () => void;
   readonly onClose: () => void;
 }
 
 /** A connection is suspect if a ping takes longer than this. */
 const pongUsualMs = 100;
+/** A connection that has not opened in time goes on connecting in the background for this time. */
+const lateOpenMaxMs = 15_000;
 const streamWindowBytes = 4 * 1024 * 1024;
 const connectionWindowBytes = 16 * 1024 * 1024;
 const headersMaxBytes = 64 * 1024;
 
 /** An HTTP/2 connection for calls in the Connect protocol. */
 export class Session implements Channel {
-  readonly opened: Promise<void>;
   inflight = 0;
   readonly #url: string;
   readonly #options: ConnectionOptions;
@@ -61,6 +66,10 @@ export class Session implements Channel {
   #isRetired = false;
   #failure = "the connection was closed";
   #open = false;
+  /** The connection has not opened in time, and is still connecting. */
+  #isLate = false;
+  /** Pings get this much more time. It stays 0 for a connection that has opened quickly. */
+  #roundTripMs = 0;
   #heard = false;
   #heardMs = 0;
   /** A call or ping got no answer in time, and nothing has arrived since it was sent. */
@@ -71,16 +80,21 @@ export class Session implements Channel {
   #watch: NodeJS.Timeout | undefined;
   readonly #opening = Promise.withResolvers<void>();
 
-  constructor(url: string, options: ConnectionOptions, { onSilent, onClose }: SessionEvents) {
+  constructor(url: string, options: ConnectionOptions, events: SessionEvents) {
+    const beganMs = performance.now();
     this.#url = url;
-    this.#onSilent = onSilent;
+    this.#onSilent = events.onSilent;
     this.#options = options;
     const { protocol, host } = new URL(url);
     this.#socket = connectSocket(url, options.tls);
     // Callers that wait for the connection keep the process running. A slower connection in the background does not.
     this.#socket.unref();
-    const timer = setTimeout(() => {
-      this.destroy(`no connection within ${options.connectTimeoutMs} ms`);
+    let timer = setTimeout(() => {
+      const failure = `no connection within ${options.connectTimeoutMs} ms`;
+      if (!events.onLate()) return this.destroy(failure);
+      this.#isLate = true;
+      this.#opening.reject(notConnected(url, failure));
+      timer = setTimeout(() => this.destroy(failure), lateOpenMaxMs).unref();
     }, options.connectTimeoutMs).unref();
     this.#connection = new ClientConnection(this.#socket, {
       fields: {
@@ -98,28 +112,35 @@ export class Session implements Channel {
         this.#open = true;
         this.#idle();
         this.#opening.resolve();
+        const openingMs = performance.now() - beganMs;
+        if (openingMs > options.pingIntervalMs) this.#measureRoundTrip(openingMs);
+        if (!this.#isLate) return;
+        this.#isLate = false;
+        events.onLateOpen();
       },
       heard: () => this.#hear(),
       closed: (why) => {
         clearTimeout(timer);
         clearInterval(this.#watch);
         if (why !== undefined) this.#failure = connectionFailure(why);
-        this.#opening.reject(
-          new AttemptError("unavailable", `can't connect to ${url}: ${this.#failure}`, {
-            applied: "no",
-            endpointFailed: true,
-            cause: why,
-          }),
-        );
-        onClose();
+        this.#opening.reject(notConnected(url, this.#failure, why));
+        events.onClose();
       },
     });
-    this.opened = this.#opening.promise;
-    this.opened.catch(() => {});
+    this.#opening.promise.catch(() => {});
+  }
+
+  get isOpen(): boolean {
+    return this.#open;
+  }
+
+  /** Rejects if the connection does not open in time. */
+  get opened(): Promise<void> {
+    return this.#open ? Promise.resolve() : this.#opening.promise;
   }
 
   get usable(): boolean {
-    return !this.#isRetired && this.#connection.isUsable;
+    return !this.#isRetired && !this.#isLate && this.#connection.isUsable;
   }
 
   /** Whether another call would have to wait for the end of one. */
@@ -294,11 +315,28 @@ export class Session implements Channel {
     this.#doubted = false;
   }
 
+  /** The opening may have been slow for another reason than distance, so its time counts only until a ping is answered. */
+  #measureRoundTrip(openingMs: number): void {
+    this.#roundTripMs = openingMs;
+    this.#sendPing(() => {});
+  }
+
+  #sendPing(answered: () => void): void {
+    const sentMs = performance.now();
+    this.#connection.ping(() => {
+      this.#roundTripMs = Math.min(this.#roundTripMs, performance.now() - sentMs);
+      answered();
+    });
+  }
+
   #ping(): Promise<boolean> {
     this.#pong ??= new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), this.#options.pingIntervalMs).unref();
-      const doubt = setTimeout(() => this.#doubt(), pongUsualMs).unref();
-      this.#connection.ping(() => {
+      const timer = setTimeout(
+        () => resolve(false),
+        this.#options.pingIntervalMs + this.#roundTripMs,
+      ).unref();
+      const doubt = setTimeout(() => this.#doubt(), pongUsualMs + this.#roundTripMs).unref();
+      this.#sendPing(() => {
         clearTimeout(timer);
         clearTimeout(doubt);
         this.#pong = undefined;
@@ -328,7 +366,8 @@ export class Session implements Channel {
       this.#pingsMissed = 0;
       return;
     }
-    if (this.#pingsMissed >= this.#options.pingMaxMissed) {
+    const { pingMaxMissed, pingIntervalMs } = this.#options;
+    if (this.#pingsMissed >= pingMaxMissed + Math.floor(this.#roundTripMs / pingIntervalMs)) {
       this.destroy("the replica does not answer pings");
       return;
     }
@@ -339,6 +378,11 @@ export class Session implements Channel {
     }
     this.#pingsMissed++;
   }
+}
+
+function notConnected(url: string, failure: string, cause?: unknown): AttemptError {
+  const message = `can't connect to ${url}: ${failure}`;
+  return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true, cause });
 }
 
 function timeout(url: string, hasPart: boolean): AttemptError {
