@@ -62,7 +62,7 @@ export function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): v
   if (refused !== undefined && !isAccepted) throw refused.error;
 }
 
-/** After one replica has answered, the others get only this much time. */
+/** After one replica has answered, the others get only this much time, unless that answer was slow, too. */
 export const silentMemberMs = 2_000;
 
 /** The status of several replicas. An unreachable replica does not delay the others. */
@@ -73,15 +73,20 @@ export async function eachStatus(
   const { timeout } = context.options;
   const beganMs = performance.now();
   const deadlineMs = beganMs + timeout;
-  let answered = false;
+  /** An attempt of this length without an answer is the last one. No length is enough until a replica has answered. */
+  let enoughMs = Number.POSITIVE_INFINITY;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    for (;;) {
-      const leftMs = Math.max(1, deadlineMs - performance.now());
-      const timeoutMs = Math.min(leftMs, silentMemberMs);
+    // Each attempt gets twice the time, because all replicas may be far away.
+    for (let attemptMs = silentMemberMs; ; attemptMs *= 2) {
+      const askedMs = performance.now();
+      const leftMs = Math.max(1, deadlineMs - askedMs);
+      const timeoutMs = Math.min(leftMs, attemptMs);
       const asked = await askStatus(context, endpoint, timeoutMs);
-      answered ||= asked.result !== undefined;
+      // An answer without a user has waited for the login first, so its time says nothing about the distance.
+      const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
+      if (asked.result !== undefined) enoughMs = Math.min(enoughMs, tookMs + silentMemberMs / 2);
       const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
-      if (!answered && !isOver) continue;
+      if (timeoutMs < enoughMs && !isOver) continue;
       if (!(asked.error instanceof RstoreError)) return asked;
       const waitedMs = Math.round(performance.now() - beganMs);
       const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;

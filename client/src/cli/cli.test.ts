@@ -8,6 +8,7 @@ import type { Command } from "commander";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { runCli as rstore } from "../testing/cli-run.ts";
 import { clientOf } from "../testing/client-harness.ts";
+import { DistantProxy } from "../testing/distant-proxy.ts";
 import { FakeReplica, operationError } from "../testing/fake-replica.ts";
 import { FakeStore } from "../testing/fake-store.ts";
 import { createProgram, run } from "./program.ts";
@@ -362,6 +363,25 @@ describe("the cluster", () => {
     const shown = await rstore(["--endpoints", endpoints, "--timeout", "60m", "status", "--only"]);
     expect(shown).toMatchObject({ code: 0, stderr: expect.stringContaining("ECONNREFUSED") });
     expect(shown.stdout).toMatch(/:1 +unreachable/);
+  });
+
+  test("status waits for members that are far away if the timeout allows it", async () => {
+    fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a" }) };
+    const proxy = await new DistantProxy(fake.url, 1_200).start();
+    const shown = await rstore(["--endpoints", proxy.url, "--timeout", "15s", "status", "--only"]);
+    await proxy.stop();
+    expect(shown).toMatchObject({ code: 0, stderr: "" });
+  });
+
+  test("top waits for members that are far away if the timeout allows it", async () => {
+    fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a", role: Role.LEADER }) };
+    const proxy = await new DistantProxy(fake.url, 700).start();
+    fake.hooks.cluster = {
+      listMembers: () => ({ header: fake.header(), members: [{ id: 1n, clientUrl: proxy.url }] }),
+    };
+    const shown = await rstore(`--endpoints ${proxy.url} --timeout 15s top --once --interval 1s`.split(" "));
+    await proxy.stop();
+    expect(shown).toMatchObject({ code: 0, stdout: expect.stringMatching(/a +leader/) });
   });
 
   test("status gives advice if the members advertise addresses of another network", async () => {

@@ -31,7 +31,7 @@ export interface SamplerOptions {
 /** Polls the members of a cluster over permanent connections. */
 export class Sampler {
   readonly #endpoints: readonly string[];
-  readonly #timeoutMs: number;
+  #timeoutMs: number;
   readonly #identity: Identity;
   readonly #peerTls: TlsOptions | undefined;
   readonly #memberUrl: (url: string) => string;
@@ -46,9 +46,18 @@ export class Sampler {
     this.#memberUrl = memberUrl;
   }
 
-  /** Rejects if no endpoint returns the members. */
-  async findMembers(): Promise<void> {
-    const client = this.#client(this.#endpoints.join());
+  /**
+   * Finds the members, and rejects if no endpoint returns them within `timeoutMs`. If that was slow, the cluster may be
+   * far away, so the calls of samples get more time.
+   */
+  async start(timeoutMs: number): Promise<void> {
+    const beganMs = performance.now();
+    const client = this.#newClient(this.#endpoints, timeoutMs);
+    await this.#findMembers(client).finally(() => void client.close());
+    this.#timeoutMs = Math.min(timeoutMs, Math.max(this.#timeoutMs, 2 * (performance.now() - beganMs)));
+  }
+
+  async #findMembers(client: Client): Promise<void> {
     const { members } = await knownMembers(client);
     const known = members
       .map((member) => ({ ...member, clientUrl: this.#memberUrl(member.clientUrl) }))
@@ -61,7 +70,7 @@ export class Sampler {
 
   async sample(): Promise<MemberSample[]> {
     // If the cluster is unreachable, the last known members are shown.
-    await this.findMembers().catch(() => {});
+    await this.#findMembers(this.#client(this.#endpoints.join())).catch(() => {});
     return Promise.all(this.#members.map((member) => this.#ask(member)));
   }
 
@@ -97,9 +106,12 @@ export class Sampler {
   #client(urls: string): Client {
     const known = this.#clients.get(urls);
     if (known !== undefined) return known;
-    const options = { timeoutMs: this.#timeoutMs, discover: false, exactlyOnce: false };
-    const client = new Client({ endpoints: urls.split(","), ...options, ...this.#identity });
+    const client = this.#newClient(urls.split(","), this.#timeoutMs);
     this.#clients.set(urls, client);
     return client;
+  }
+
+  #newClient(endpoints: readonly string[], timeoutMs: number): Client {
+    return new Client({ endpoints, timeoutMs, discover: false, exactlyOnce: false, ...this.#identity });
   }
 }

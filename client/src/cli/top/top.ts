@@ -32,7 +32,7 @@ export async function top(context: CommandContext, { intervalMs, once }: TopOpti
   const isScreen = stdout.isTTY === true && output === "table" && !once;
   let isEntered = false;
   try {
-    await sampler.findMembers();
+    await sampler.start(timeout);
     for (let before = await sampler.sample(); ; ) {
       await pause(intervalMs, undefined, { signal: ending.signal });
       const after = await sampler.sample();
