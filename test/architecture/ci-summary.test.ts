@@ -1,6 +1,6 @@
-import { spawn, spawnSync } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
@@ -79,7 +79,8 @@ it("the summary of CI shortens long values", () => {
   expect(summary.length).toBeLessThan(10_000);
 });
 
-it("a cancelled run of CI ends with its summary", async () => {
+/** Starts `.ci/run` as this user on a machine with few programs, and cancels it at the build. Resolves to its output. */
+function cancelledRun(uid: number): Promise<string> {
   const folder = scratchDirectory("cancelled");
   onTestFinished(() => removeScratch(folder));
   const ci = join(folder, ".ci");
@@ -92,8 +93,26 @@ it("a cancelled run of CI ends with its summary", async () => {
   for (const name of ["apt-get", "micromamba", "git", "etcd-programs", "kubernetes"]) program(name, "exit 1");
   // A CI service signals the whole process group.
   program("npm", 'case "$*" in "run check") exit 1 ;; "run build") kill -TERM 0 ;; esac');
-  const env = { ...process.env, PATH: `${ci}:${process.env.PATH}` };
+  program("id", `echo ${uid}`);
+  const basics = "command -v bash cat df dirname env mktemp rm tail touch";
+  for (const path of execFileSync("bash", ["-c", basics], { encoding: "utf8" }).trim().split("\n"))
+    symlinkSync(path, join(ci, basename(path)));
+  const env = { ...process.env, PATH: ci };
   const run = spawn(join(ci, "run"), { env, detached: true, stdio: ["ignore", "pipe", "ignore"] });
-  const output = await textOf(run.stdout);
+  return textOf(run.stdout);
+}
+
+it("a cancelled run of CI ends with its summary", async () => {
+  const output = await cancelledRun(0);
   expect(output).toMatch(/=== npm run build\n=== cancelled after.*step failed: npm run check\n/s);
+});
+
+it("CI installs missing programs if it runs as root", async () => {
+  expect(await cancelledRun(0)).toMatch(/^=== env .* apt-get .* install .* chromium/m);
+});
+
+it("CI names missing programs to other users, and does not try to install them", async () => {
+  const output = await cancelledRun(1000);
+  expect(output).not.toMatch(/^=== .*apt-get/m);
+  expect(output).toMatch(/sudo apt-get install .*chromium/);
 });
