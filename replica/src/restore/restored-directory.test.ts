@@ -148,8 +148,21 @@ describe("a restore stays within the storage's limit for a batch", () => {
   });
 });
 
-// Only root can give files away.
-const missing = process.getuid?.() !== 0 && "they need root";
+/** The user id does not tell: in a container, root may lack the capabilities, or be the only user. */
+function canUseFilesOfOthers(): boolean {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-restored-"));
+  try {
+    chownSync(folder, 4321, 4321);
+    writeFileSync(join(folder, "probe"), "");
+    return true;
+  } catch {
+    return false;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+const missing = !canUseFilesOfOthers() && "they need root, with the right to give files to other users";
 
 describe.skipIf(announced(missing))("what root restores belongs to the owner of the directory", () => {
   const ownersIn = (dataDir: string) =>
