@@ -15,6 +15,7 @@ const programs = {
   prometheus: "apt-get install prometheus",
   promtool: "apt-get install prometheus",
   python3: "apt-get install python3-venv",
+  script: "apt-get install bsdutils",
   "sftp-server": "apt-get install openssh-sftp-server",
   sshfs: "apt-get install sshfs",
 } as const;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { announced } from "@rstore/proto/testing/skips";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test } from "vitest";
 
 const launcher = new URL("../../../replica/bin/end-with-npm.js", import.meta.url);
@@ -28,7 +28,9 @@ setInterval(() => {
 }, 50);
 `;
 
-test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
+const missing = process.platform === "linux" ? missingProgram("script") : "they need Linux";
+
+test.skipIf(announced(missing)).each([
   ["in a terminal outlives its npm", "nohup npm start", "survived"],
   ["without a terminal ends with its npm", "setsid npm start", "ended"],
 ])("a program that ignores SIGHUP %s", async (_what, line, fate) => {

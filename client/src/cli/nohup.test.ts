@@ -5,13 +5,15 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { announced } from "@rstore/proto/testing/skips";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test } from "vitest";
 import { codeOfSignal } from "./child-command.ts";
 
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
 
-test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
+const missing = process.platform === "linux" ? missingProgram("script") : "they need Linux";
+
+test.skipIf(announced(missing)).each([
   ["nohup RSTORE lock a", "SIGTERM"],
   ["nohup RSTORE export", "SIGTERM"],
   ["RSTORE lock a > log 2>&1", "SIGHUP"],
