@@ -16,6 +16,7 @@ import {
   withChange,
 } from "./membership-target.ts";
 import { passes } from "./retry.ts";
+import { defaultConnectionOptions } from "./session.ts";
 import type { MemberList, TlsOptions } from "./types.ts";
 
 export interface ChangeOptions {
@@ -31,6 +32,8 @@ export interface ChangeOptions {
 const pollIntervalMs = 200;
 /** A change whose members all work is confirmed within this time. */
 const slowChangeMs = 5_000;
+/** Each attempt of a change opens a new connection. The leader may be far away, so the time for that doubles up to this. */
+const connectMaxMs = 8_000;
 
 export function askIdentity(peerUrl: string, options: PeerCallOptions): Promise<Identity> {
   const identity = withMembershipClient(peerUrl, (replica) => replica.identity(), options);
@@ -69,6 +72,7 @@ export async function changeConfiguration(
   if (change.promote?.some((id) => !target.some((member) => member.id === id))) throw overtakenError(first);
   let list = first;
   let mayTakeEffect = false;
+  let { connectTimeoutMs } = defaultConnectionOptions;
   const reported = new Set<Reason>();
   for (;;) {
     options.signal?.throwIfAborted();
@@ -88,13 +92,14 @@ export async function changeConfiguration(
           timeoutMs,
           options,
         );
-      await withMembershipClient(peerUrl, send, { tls: options.tls });
+      await withMembershipClient(peerUrl, send, { tls: options.tls, connectTimeoutMs });
       return;
     } catch (error) {
       if (!mayPass(error)) throw mayTakeEffect ? unfinishedError(error) : error;
       mayTakeEffect ||= error.outcome === "unknown";
       if (performance.now() >= deadlineMs) throw mayTakeEffect ? unfinishedError(error) : error;
       if (error.outcome === "not-applied") refusal = error;
+      connectTimeoutMs = Math.min(2 * connectTimeoutMs, connectMaxMs);
     }
     await pause(pollIntervalMs, options.signal);
     list = await client.listMembers().catch((error: unknown) => {

@@ -45,14 +45,14 @@ export class MembershipClient {
   readonly #endpoints: Endpoints;
   readonly #timeoutMs: number;
 
-  constructor(peerUrl: string, options: { readonly timeoutMs?: number; readonly tls?: TlsOptions } = {}) {
+  constructor(peerUrl: string, { timeoutMs, tls, connectTimeoutMs }: PeerCallOptions = {}) {
     this.peerUrl = normalUrl(peerUrl);
     if (this.peerUrl === "") throw new RstoreError("invalid-argument", `${peerUrl} is not a peer URL`);
     this.#endpoints = new Endpoints(
       [this.peerUrl],
-      connectWith(options.tls === undefined ? {} : { tls: options.tls }),
+      connectWith({ ...(tls && { tls }), ...(connectTimeoutMs && { connectTimeoutMs }) }),
     );
-    this.#timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
+    this.#timeoutMs = timeoutMs ?? defaultTimeoutMs;
   }
 
   async identity(options: CallOptions = {}): Promise<Identity> {
@@ -150,16 +150,18 @@ export class MembershipClient {
 export interface PeerCallOptions {
   readonly timeoutMs?: number;
   readonly tls?: TlsOptions | undefined;
+  readonly connectTimeoutMs?: number;
 }
 
 /** Calls one replica and then closes the connection. With options for TLS, it uses TLS if the port speaks it. */
 export async function withMembershipClient<T>(
   peerUrl: string,
   call: (client: MembershipClient) => Promise<T>,
-  { timeoutMs = defaultTimeoutMs, tls }: PeerCallOptions = {},
+  options: PeerCallOptions = {},
 ): Promise<T> {
+  const { timeoutMs = defaultTimeoutMs, tls } = options;
   const url = await callablePeerUrl(peerUrl, tls, timeoutMs);
-  const client = new MembershipClient(url, { timeoutMs, ...(tls && { tls }) });
+  const client = new MembershipClient(url, options);
   try {
     if (tls === undefined) await expectPlainPort(client, timeoutMs);
     return await call(client);

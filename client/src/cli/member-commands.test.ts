@@ -10,6 +10,7 @@ import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
+import { DistantProxy } from "../testing/distant-proxy.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 
 interface FakeMember {
@@ -309,6 +310,14 @@ test("a change that conflicts with another one fails and is not applied to the n
   const overtaken = await rstore("member", "remove", "c");
   expect(overtaken).toMatchObject({ code: 4, stderr: expect.not.stringContaining("trying again") });
   expect(changes).toEqual([]);
+});
+
+test("a change reaches a leader whose connection takes more than 2 s to open", async () => {
+  const proxy = await new DistantProxy(leader.url, 3_200).start();
+  members[0] = { ...members[0]!, peerUrl: proxy.url };
+  const { code } = await rstore("member", "remove", "c", "--wait", "20s");
+  await proxy.stop();
+  expect([code, shapes()]).toEqual([0, [["a:voter", "b:voter"]]]);
 });
 
 test("after a lost response, the list shows whether the change was applied", async () => {
