@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -245,8 +245,14 @@ test("--json prints a single object, also after a failure", async () => {
   expect(report.failures).toMatchObject([{ name: "seed 2", plan: "/failures/2.json" }]);
 });
 
+function pathOfKeptPlan(): string {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-sim-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return join(folder, "kept.json");
+}
+
 test("regressions are the saved plans, which run before fresh seeds", async () => {
-  const path = join(mkdtempSync(join(tmpdir(), "rstore-sim-")), "kept.json");
+  const path = pathOfKeptPlan();
   writeFileSync(path, formatPlan({ ...drawPlan(1), seed: 77 }));
   const only = await sim("--regressions", { regressions: [path] });
   expect(only.seeds).toEqual([77]);
@@ -255,7 +261,7 @@ test("regressions are the saved plans, which run before fresh seeds", async () =
 });
 
 test("says how many of the requested runs were left out when the time is up", async () => {
-  const path = join(mkdtempSync(join(tmpdir(), "rstore-sim-")), "kept.json");
+  const path = pathOfKeptPlan();
   writeFileSync(path, formatPlan(drawPlan(1)));
   const regressions = [path, path];
   vi.useFakeTimers({ toFake: ["performance"] });

@@ -1,11 +1,12 @@
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { drawPlan } from "./draw-plan.ts";
 import { formatPlan, readPlan } from "./plan-file.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "rstore-plan-"));
+afterAll(() => rmSync(folder, { recursive: true }));
 
 function write(text: string): string {
   const path = join(folder, "plan.json");
