@@ -6,19 +6,18 @@ import { expect, test, vi } from "vitest";
 import { Connection, connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { clientOf, ends, failure, replica } from "./testing/client-harness.ts";
-import { DistantProxy } from "./testing/distant-proxy.ts";
 import type { FakeReplica } from "./testing/fake-replica.ts";
-import { ForgetfulProxy } from "./testing/forgetful-proxy.ts";
+import { TcpProxy } from "./testing/tcp-proxy.ts";
 import { callUnary } from "./unary.ts";
 
-async function proxyTo(fake: FakeReplica): Promise<ForgetfulProxy> {
-  const proxy = await new ForgetfulProxy(fake.url).start();
+async function proxyTo(fake: FakeReplica): Promise<TcpProxy> {
+  const proxy = await new TcpProxy(fake.url).start();
   ends.push(() => proxy.stop());
   return proxy;
 }
 
-async function distantReplica(roundTripMs: number): Promise<DistantProxy> {
-  const proxy = await new DistantProxy((await replica()).url, roundTripMs).start();
+async function distantReplica(roundTripMs: number): Promise<TcpProxy> {
+  const proxy = await new TcpProxy((await replica()).url, { roundTripMs }).start();
   ends.push(() => proxy.stop());
   return proxy;
 }

@@ -5,14 +5,14 @@ import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { askForLeader, followSuccessor } from "./follow-successor.ts";
 import { ends, failure, replica } from "./testing/client-harness.ts";
-import { ForgetfulProxy } from "./testing/forgetful-proxy.ts";
+import { TcpProxy } from "./testing/tcp-proxy.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 import { callUnary } from "./unary.ts";
 
 /** An isolated leader with a write in progress. Another member answers who the leader is. */
 async function cutOffLeader(successor: "itself" | "the other") {
   const leader = await replica();
-  const proxy = await new ForgetfulProxy(leader.url).start();
+  const proxy = await new TcpProxy(leader.url).start();
   ends.push(() => proxy.stop());
   leader.leaderClientUrl = proxy.url;
   const elected = Promise.withResolvers<void>();

@@ -8,9 +8,9 @@ import type { Command } from "commander";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { runCli as rstore } from "../testing/cli-run.ts";
 import { clientOf } from "../testing/client-harness.ts";
-import { DistantProxy } from "../testing/distant-proxy.ts";
 import { FakeReplica, operationError } from "../testing/fake-replica.ts";
 import { FakeStore } from "../testing/fake-store.ts";
+import { TcpProxy } from "../testing/tcp-proxy.ts";
 import { createProgram, run } from "./program.ts";
 
 let fake: FakeReplica;
@@ -367,7 +367,7 @@ describe("the cluster", () => {
 
   test("status waits for members that are far away if the timeout allows it", async () => {
     fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a" }) };
-    const proxy = await new DistantProxy(fake.url, 1_200).start();
+    const proxy = await new TcpProxy(fake.url, { roundTripMs: 1_200 }).start();
     const shown = await rstore(["--endpoints", proxy.url, "--timeout", "15s", "status", "--only"]);
     await proxy.stop();
     expect(shown).toMatchObject({ code: 0, stderr: "" });
@@ -375,7 +375,7 @@ describe("the cluster", () => {
 
   test("top waits for members that are far away if the timeout allows it", async () => {
     fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a", role: Role.LEADER }) };
-    const proxy = await new DistantProxy(fake.url, 700).start();
+    const proxy = await new TcpProxy(fake.url, { roundTripMs: 700 }).start();
     fake.hooks.cluster = {
       listMembers: () => ({ header: fake.header(), members: [{ id: 1n, clientUrl: proxy.url }] }),
     };

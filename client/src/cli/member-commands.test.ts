@@ -10,8 +10,8 @@ import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
-import { DistantProxy } from "../testing/distant-proxy.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
+import { TcpProxy } from "../testing/tcp-proxy.ts";
 
 interface FakeMember {
   readonly id: bigint;
@@ -313,7 +313,7 @@ test("a change that conflicts with another one fails and is not applied to the n
 });
 
 test("a change reaches a leader whose connection takes more than 2 s to open", async () => {
-  const proxy = await new DistantProxy(leader.url, 3_200).start();
+  const proxy = await new TcpProxy(leader.url, { roundTripMs: 3_200 }).start();
   members[0] = { ...members[0]!, peerUrl: proxy.url };
   const { code } = await rstore("member", "remove", "c", "--wait", "20s");
   await proxy.stop();

@@ -1,17 +1,19 @@
 import * as net from "node:net";
 
-/** A TCP proxy that can drop idle connections without notice, as load balancers do. */
-export class ForgetfulProxy {
+/** A TCP proxy that can make a replica seem far away, or drop idle connections without notice, as load balancers do. */
+export class TcpProxy {
   readonly #server: net.Server;
   readonly #sockets = new Set<net.Socket>();
   connections = 0;
 
-  constructor(targetUrl: string) {
+  constructor(targetUrl: string, { roundTripMs = 0 } = {}) {
     const { hostname, port } = new URL(targetUrl);
     this.#server = net.createServer((inner) => {
       this.connections++;
       const outer = net.connect(Number(port), hostname);
-      inner.pipe(outer).pipe(inner);
+      inner.pipe(outer);
+      if (roundTripMs === 0) outer.pipe(inner);
+      else pipeLate(outer, inner, roundTripMs);
       for (const socket of [inner, outer]) {
         this.#sockets.add(socket);
         socket.on("error", () => {});
@@ -40,4 +42,9 @@ export class ForgetfulProxy {
     for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => this.#server.close(resolve));
   }
+}
+
+function pipeLate(source: net.Socket, sink: net.Socket, delayMs: number): void {
+  source.on("data", (chunk) => setTimeout(() => sink.write(chunk), delayMs).unref());
+  source.on("end", () => setTimeout(() => sink.end(), delayMs).unref());
 }
