@@ -1,10 +1,12 @@
+import { spawnSync } from "node:child_process";
 import { chmodSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
-/** Permissions apply to root only without these capabilities. */
-const launcher = process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] : [];
+/** Permissions apply to root only without these capabilities. Other users don't have them, and may not drop them. */
+const dropping = "--bounding-set=-dac_override,-dac_read_search";
+const launcher = spawnSync("setpriv", [dropping, "true"]).status === 0 ? ["setpriv", dropping] : [];
 
 async function deniedReplica() {
   const cluster = await clusterForTest(1, { launcher });

@@ -158,7 +158,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
-    // The leader never sends acknowledged entries again, so this member could never catch up (B2).
+    // The disk is an old copy. It could never catch up, because a leader does not send acknowledged entries again (B2).
     if (previousIndex <= raft.acknowledgedIndex) {
       throw new LostEntriesError(`entry ${previousIndex} is not the leader's entry of term ${previousTerm}`);
     }

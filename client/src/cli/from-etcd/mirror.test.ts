@@ -64,7 +64,7 @@ test.each(["get", "put", "delete"])("a follower reports that its %s waits for rs
 
 /**
  * Reorders a queue that rstore has in reverse. The store applies all waiting writes in one flush, in the order that
- * `arrange` gives them. Resolves to the number of flushes, and to the keys in the order in which they were created.
+ * `arrange` returns. Resolves to the number of flushes, and to the keys in the order in which they were created.
  */
 async function reorderQueue(leases: readonly bigint[], arrange: <T>(writes: T[]) => T[]) {
   const stored = new Set(leases.toReversed().map((lease) => `queue/${lease}`));
