@@ -66,3 +66,8 @@ test("an address that can't be used is in the error, with brackets for IPv6", as
     message: expect.stringContaining("a.example:1 for clients can't be resolved"),
   });
 });
+
+test("a port that only root may use is refused with advice", async () => {
+  const listening = listen(refusing("EACCES", ["127.0.0.1"]), { host: "127.0.0.1", port: 443 }, "clients");
+  await expect(listening).rejects.toThrow("choose a port from 1024 on");
+});

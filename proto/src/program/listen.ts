@@ -75,7 +75,10 @@ function listenError(
         `${where} for ${purpose} can't be resolved, because no name server answers; try again, or give an IP address`,
       );
     case "EACCES":
-      return failed("invalidConfiguration", `${where} for ${purpose} is not allowed to this user`);
+      return failed(
+        "invalidConfiguration",
+        `${where} for ${purpose} is not allowed to this user; choose a port from 1024 on, or give the process CAP_NET_BIND_SERVICE`,
+      );
     default:
       return failed("internal", `cannot listen on ${where} for ${purpose}: ${error.message}`);
   }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { execPath } from "node:process";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { makeClaim } from "./claim.ts";
-import { ReplicaProcess } from "./replica-process.ts";
+import { ReplicaProcess, startProblem } from "./replica-process.ts";
 import { slotAddress } from "./slot-address.ts";
 
 const ports = { clientPort: 14_001, peerPort: 14_101, metricsPort: 14_201 };
@@ -144,4 +144,9 @@ test("a restart is retried while there are too few file descriptors for the pipe
     status: 0,
     stdout: expect.stringMatching(/^can't be started: .*EMFILE; restart in 0.25 s\nended with exit code 1;/),
   });
+});
+
+test("a start that fails at the limit of processes names that limit", () => {
+  const error = Object.assign(new Error("spawn node EAGAIN"), { code: "EAGAIN" });
+  expect(startProblem(error)).toContain("ulimit -u");
 });

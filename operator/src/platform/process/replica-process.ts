@@ -140,7 +140,7 @@ export class ReplicaProcess {
         happen();
         resolve();
       };
-      child.once("error", (error) => end(() => this.#failed(`can't be started: ${error.message}`, 0)));
+      child.once("error", (error) => end(() => this.#failed(startProblem(error), 0)));
       child.once("close", (code, signal) =>
         end(() => this.#exited(code, signal, performance.now() - startedMs)),
       );
@@ -202,7 +202,12 @@ export class ReplicaProcess {
     try {
       this.#spawn();
     } catch (error) {
-      this.#failed(`can't be started: ${(error as Error).message}`, 0);
+      this.#failed(startProblem(error as Error), 0);
     }
   }
+}
+
+export function startProblem({ code, message }: NodeJS.ErrnoException): string {
+  const cause = code === "EAGAIN" ? " (this user may start no more processes or threads: see ulimit -u)" : "";
+  return `can't be started: ${message}${cause}`;
 }
