@@ -1,7 +1,6 @@
 /** LMDB reports errno values as `code` (those of Linux here); node:fs reports their names. */
 const fullCodes = new Set<unknown>([28, 27, 122, "ENOSPC", "EFBIG", "EDQUOT"]);
 const failedCodes = new Set<unknown>([5, "EIO"]);
-const deniedCodes = new Set<unknown>([13, "EACCES"]);
 
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID: the file is damaged. */
 const damageCodes = new Set<unknown>([-30797, -30796, -30793]);
@@ -23,7 +22,7 @@ export function isFull(error: unknown): boolean {
 
 /** Whether the owner or the permissions of a file forbid the call. */
 export function isDenied(error: unknown): boolean {
-  return deniedCodes.has(codeOf(error));
+  return codeOf(error) === "EACCES";
 }
 
 export function isDamage(error: unknown): boolean {
