@@ -32,7 +32,7 @@ export interface ChangeOptions {
 const pollIntervalMs = 200;
 /** A change whose members all work is confirmed within this time. */
 const slowChangeMs = 5_000;
-/** Each attempt of a change opens a new connection. The leader may be far away, so the time for that doubles up to this. */
+/** The longest timeout for connecting to the leader. The timeout doubles with each attempt, in case the leader is far away. */
 const connectMaxMs = 8_000;
 
 export function askIdentity(peerUrl: string, options: PeerCallOptions): Promise<Identity> {

@@ -111,7 +111,7 @@ it("CI installs missing programs if it runs as root", async () => {
   expect(await cancelledRun(0)).toMatch(/^=== env .* apt-get .* install .* chromium/m);
 });
 
-it("CI names missing programs to other users, and does not try to install them", async () => {
+it("without root, CI lists the missing programs and does not try to install them", async () => {
   const output = await cancelledRun(1000);
   expect(output).not.toMatch(/^=== .*apt-get/m);
   expect(output).toMatch(/sudo apt-get install .*chromium/);

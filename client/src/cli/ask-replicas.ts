@@ -62,7 +62,7 @@ export function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): v
   if (refused !== undefined && !isAccepted) throw refused.error;
 }
 
-/** After one replica has answered, the others get only this much time, unless that answer was slow, too. */
+/** How long a silent replica is waited for once another replica has answered. A slow first answer extends the wait. */
 export const silentMemberMs = 2_000;
 
 /** The status of several replicas. An unreachable replica does not delay the others. */

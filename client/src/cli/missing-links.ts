@@ -114,9 +114,11 @@ export async function refuseWithoutSuccessor(
 }
 
 /**
- * Holds a promotion back while missing connections would leave the new voters unable to elect a leader. Learners that
- * reach only the leader catch up, but don't count in an election. A change that keeps the leader does not wait if the
- * present voters can't elect another leader either, as when it replaces a lost member.
+ * Delays a promotion while the new voters lack the connections to elect a leader. A learner can catch up although it
+ * reaches only the leader, but it is then of no use in an election.
+ *
+ * There is no delay if the leader stays and the present voters can't elect another one either. The promotion then makes
+ * nothing worse, and a lost member can be replaced at once.
  */
 export async function waitForSuccessor(
   context: CommandContext,

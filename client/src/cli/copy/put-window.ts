@@ -19,7 +19,7 @@ interface Pending {
 export class PutWindow<T extends Item = Item> {
   readonly #put: (item: T) => Promise<void>;
   readonly #byKey = new Map<string, Promise<void>>();
-  /** Items that follow a put of their key. Each has the line of the first item that it has replaced. */
+  /** For each key with a put in progress, the newest item to put next. It keeps the line of the first item that waited. */
   readonly #waiting = new Map<string, { item: T; readonly pending: Pending }>();
   /** Ordered by line. */
   #pending: Pending[] = [];
