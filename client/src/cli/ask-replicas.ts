@@ -35,9 +35,17 @@ export async function askStatus(
   endpoint: string,
   timeoutMs: number,
 ): Promise<EndpointResult<ReplicaStatus>> {
-  const call = (client: Client) => client.status({ endpoint });
-  const asked = await askOne(context, endpoint, call, timeoutMs);
+  const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
   if (asked.error === undefined || !isLateLogin(asked.error)) return asked;
+  return askWithoutUser(context, endpoint, timeoutMs);
+}
+
+async function askWithoutUser(
+  context: CommandContext,
+  endpoint: string,
+  timeoutMs: number,
+): Promise<EndpointResult<ReplicaStatus>> {
+  const call = (client: Client) => client.status({ endpoint });
   const options = { endpoints: [endpoint], timeoutMs, withoutUser: true };
   return { ...(await resultOf(endpoint, () => context.withClient(call, options))), withoutUser: true };
 }
@@ -63,7 +71,33 @@ export function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): v
 }
 
 /** How long a silent replica is waited for once another replica has answered. A slow first answer extends the wait. */
-export const silentMemberMs = 2_000;
+const silentMemberMs = 2_000;
+
+const silentMaxMs = 10_000;
+
+/** An address that refuses connections, or has no entry in the DNS, is known as such after this time. */
+const refusalMs = 500;
+
+/** A silent replica may be down, or far away. People raise `--timeout` for the latter, so the wait grows with it. */
+export function silentMs({ options: { timeout } }: CommandContext): number {
+  return Math.min(timeout, silentMaxMs, Math.max(silentMemberMs, Math.round(timeout / 4)));
+}
+
+function isSilent({ error }: EndpointResult<unknown>): boolean {
+  return error?.reason === "deadline-exceeded";
+}
+
+/**
+ * The status of a replica for a check that the command can do without. It waits less than the command's timeout, because the
+ * replica may be down. The call has no user: the status needs none, and a login is valid in one cluster only.
+ */
+export async function statusForCheck(
+  context: CommandContext,
+  endpoint: string,
+): Promise<ReplicaStatus | undefined> {
+  const first = await askWithoutUser(context, endpoint, Math.min(refusalMs, context.options.timeout));
+  return (isSilent(first) ? await askWithoutUser(context, endpoint, silentMs(context)) : first).result;
+}
 
 /** The status of several replicas. An unreachable replica does not delay the others. */
 export async function eachStatus(
@@ -86,9 +120,10 @@ export async function eachStatus(
       const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
       if (asked.result !== undefined) enoughMs = Math.min(enoughMs, tookMs + silentMemberMs / 2);
       const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
-      if (timeoutMs < enoughMs && !isOver) continue;
-      if (!(asked.error instanceof RstoreError)) return asked;
       const waitedMs = Math.round(performance.now() - beganMs);
+      const mayBeFar = isSilent(asked) && timeoutMs < silentMs(context) && waitedMs < silentMs(context);
+      if ((timeoutMs < enoughMs || mayBeFar) && !isOver) continue;
+      if (!(asked.error instanceof RstoreError)) return asked;
       const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;
       return { ...asked, error: withWholeTime(asked.error, time) };
     }
@@ -123,15 +158,9 @@ async function foreignEndpoints(
   memberUrls: readonly string[],
 ): Promise<string[]> {
   if (context.endpoints.length === 1) return [];
-  const timeoutMs = Math.min(context.options.timeout, silentMemberMs);
-  const asked = await Promise.all(
-    context.endpoints
-      .filter((endpoint) => !memberUrls.includes(endpoint))
-      .map((endpoint) => askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs)),
-  );
-  return asked
-    .filter(({ result }) => ![0n, clusterId].includes(result?.header.clusterId ?? 0n))
-    .map(({ endpoint }) => endpoint);
+  const others = context.endpoints.filter((endpoint) => !memberUrls.includes(endpoint));
+  const statuses = await Promise.all(others.map((endpoint) => statusForCheck(context, endpoint)));
+  return others.filter((_, at) => ![0n, clusterId].includes(statuses[at]?.header.clusterId ?? 0n));
 }
 
 /** Undefined unless the replicas belong to different clusters. */

@@ -2,7 +2,7 @@ import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import { describe, expect, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
-import { replica } from "../testing/client-harness.ts";
+import { farUrlOf, replica } from "../testing/client-harness.ts";
 import { type FakeReplica, wireError } from "../testing/fake-replica.ts";
 
 /** A replica that lists itself as the only member, or the replica at `memberUrl`. */
@@ -30,6 +30,12 @@ describe("endpoints of different clusters, as after a restore on every host (B3)
     expect(run).toMatchObject({ code, stderr: expect.stringContaining("belong to different clusters") });
     expect(run.stdout).toContain(one.url);
     expect(run.stdout).toContain(other.url);
+  });
+
+  test("are reported if one is far away, and the timeout allows it", async () => {
+    const [near, far] = [await replicaOf(0xc1n), await farUrlOf(await replicaOf(0xc2n))];
+    const { stderr } = await runCli(["--endpoints", `${near.url},${far}`, "--timeout", "40s", "status"]);
+    expect(stderr).toContain("belong to different clusters");
   });
 });
 

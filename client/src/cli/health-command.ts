@@ -8,8 +8,9 @@ import {
   askStatus,
   type EndpointResult,
   resultOf,
-  silentMemberMs,
+  silentMs,
   splitText,
+  statusForCheck,
   throwIfCallerRefused,
 } from "./ask-replicas.ts";
 import { type CliIo, CommandContext } from "./context.ts";
@@ -78,7 +79,7 @@ async function askHealth(context: CommandContext, endpoint: string, write: boole
   const { probe } = await import("./probe.ts");
   const probed = await resultOf(endpoint, () => probe(context, endpoint, write));
   if (probed.error?.reason === "unavailable") return probed;
-  const timeoutMs = probed.error === undefined ? context.options.timeout : silentMemberMs;
+  const timeoutMs = probed.error === undefined ? context.options.timeout : silentMs(context);
   const asked = await askStatus(context, endpoint, timeoutMs);
   const { result, error = asked.error } = probed;
   const status = asked.result;
@@ -102,7 +103,7 @@ async function withMissingLinks(context: CommandContext, asked: readonly Health[
       let missing = missingAt(one.status);
       while (missing.length > 0 && performance.now() < deadlineMs) {
         await sleep(linkPollMs);
-        missing = missingAt((await askStatus(context, one.endpoint, silentMemberMs)).result ?? one.status);
+        missing = missingAt((await statusForCheck(context, one.endpoint)) ?? one.status);
       }
       const problems = missing.map(
         ({ name, header }) =>

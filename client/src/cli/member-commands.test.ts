@@ -10,6 +10,7 @@ import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
+import { farUrlOf, replica } from "../testing/client-harness.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 import { TcpProxy } from "../testing/tcp-proxy.ts";
 
@@ -318,6 +319,19 @@ test("a change reaches a leader whose connection takes more than 2 s to open", a
   const { code } = await rstore("member", "remove", "c", "--wait", "20s");
   await proxy.stop();
   expect([code, shapes()]).toEqual([0, [["a:voter", "b:voter"]]]);
+});
+
+test("the leader is not removed if the other voters are far away and can't reach each other", async () => {
+  for (const [at, other] of [
+    [1, 3n],
+    [2, 2n],
+  ] as const) {
+    const header = { ...leader.header(), memberId: members[at]!.id };
+    const voter = await replica({ maintenance: { status: () => ({ header, disconnectedVoters: [other] }) } });
+    members[at] = { ...members[at]!, clientUrl: await farUrlOf(voter) };
+  }
+  const { code, stderr } = await rstore("member", "remove", "a");
+  expect([code, stderr]).toEqual([4, expect.stringContaining("b has no connection to c")]);
 });
 
 test("after a lost response, the list shows whether the change was applied", async () => {

@@ -2,10 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
 import type { Member, MemberList } from "../types.ts";
+import { statusForCheck } from "./ask-replicas.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-const statusMaxMs = 1_000;
 /** Members take a moment to dial one that has just started or joined. */
 const dialMaxMs = 3_000;
 const pollMs = 200;
@@ -28,11 +28,7 @@ interface MissingLink {
 async function askLinks(context: CommandContext, voters: readonly Member[]): Promise<MissingLink[]> {
   const statuses = await Promise.all(
     voters.map(async ({ id, clientUrl }) => {
-      const endpoint = context.memberUrl(clientUrl);
-      const options = { endpoints: [endpoint], timeoutMs: statusMaxMs };
-      const status = await context
-        .withClient((client) => client.status({ endpoint }), options)
-        .catch(() => undefined);
+      const status = await statusForCheck(context, context.memberUrl(clientUrl));
       return status?.header.memberId === id ? status : undefined;
     }),
   );

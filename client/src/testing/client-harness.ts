@@ -5,6 +5,7 @@ import type { ClientOptions } from "../client-options.ts";
 import { RstoreError } from "../errors.ts";
 import { type FakeHooks, FakeReplica } from "./fake-replica.ts";
 import type { FakeStore } from "./fake-store.ts";
+import { TcpProxy } from "./tcp-proxy.ts";
 
 /** Cleanup functions of a test. They run after the test in reverse order. */
 export const ends: (() => unknown)[] = [];
@@ -16,6 +17,13 @@ export async function replica(hooks: FakeHooks = {}, store?: FakeStore): Promise
   const fake = await new FakeReplica(store, hooks).start();
   ends.push(() => fake.stop());
   return fake;
+}
+
+/** An address at which a new connection and a call take more than 2 s, because they need two round trips. */
+export async function farUrlOf({ url }: FakeReplica): Promise<string> {
+  const proxy = await new TcpProxy(url, { roundTripMs: 1_200 }).start();
+  ends.push(() => proxy.stop());
+  return proxy.url;
 }
 
 /** Makes a replica slow. */

@@ -5,7 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
-import { replica } from "../../testing/client-harness.ts";
+import { farUrlOf, replica } from "../../testing/client-harness.ts";
 import type { FakeReplica } from "../../testing/fake-replica.ts";
 
 /** A replica whose revision rises with each backup. */
@@ -23,7 +23,7 @@ async function replicaOf(clusterId: bigint, leaderId = 2n): Promise<FakeReplica>
   return fake;
 }
 
-function backUp(replicas: readonly FakeReplica[], ...flags: readonly string[]) {
+function backUp(replicas: readonly { readonly url: string }[], ...flags: readonly string[]) {
   const folder = mkdtempSync(join(tmpdir(), "rstore-clusters-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const endpoints = replicas.map(({ url }) => url).join(",");
@@ -40,6 +40,12 @@ test.each([
   const stderr = expect.stringMatching(`different clusters: cluster 0+${chosen} at .* is backed up, and`);
   expect(await ended).toMatchObject({ code: 0, stderr });
   expect(copies()).toEqual([expect.stringMatching(`^0+${chosen}-`)]);
+});
+
+test("a second cluster that is far away is named if the timeout allows it (B3)", async () => {
+  const replicas = [await replicaOf(0xc1n), { url: await farUrlOf(await replicaOf(0xc2n)) }];
+  const { stderr } = await backUp(replicas, "--timeout", "40s").ended;
+  expect(stderr).toContain("different clusters");
 });
 
 test("--follow changes to the cluster that has most endpoints now, and reports each change once (B3)", async () => {

@@ -1,10 +1,8 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { idText } from "../../bytes.ts";
 import type { ReplicaStatus } from "../../types.ts";
+import { statusForCheck } from "../ask-replicas.ts";
 import type { CommandContext } from "../context.ts";
-
-/** A replica that is silent for this long takes no part in the choice. */
-const ANSWER_MAX_MS = 2_000;
 
 /** The cluster to back up, if the endpoints belong to several (B3). */
 export interface ClusterChoice {
@@ -74,23 +72,14 @@ export async function nextChoice(
   return choice;
 }
 
-/** The calls have no user: the status needs none, and a login is valid in one cluster only. */
-async function askEndpoints({ endpoints, tls }: CommandContext): Promise<readonly Answer[]> {
-  if (endpoints.length < 2) return [];
-  const { Client } = await import("../../client.ts");
-  const options = { endpoints, timeoutMs: ANSWER_MAX_MS, discover: false, exactlyOnce: false };
-  const client = new Client({ ...options, ...(tls !== undefined && { tls }) });
-  try {
-    const asked = endpoints.map((endpoint) =>
-      client.status({ endpoint }).then(
-        (status) => answersFrom(endpoint, status),
-        () => [],
-      ),
-    );
-    return (await Promise.all(asked)).flat();
-  } finally {
-    await client.close();
-  }
+/** A replica that does not answer takes no part in the choice. */
+async function askEndpoints(context: CommandContext): Promise<readonly Answer[]> {
+  if (context.endpoints.length < 2) return [];
+  const asked = context.endpoints.map(async (endpoint) => {
+    const status = await statusForCheck(context, endpoint);
+    return status === undefined ? [] : answersFrom(endpoint, status);
+  });
+  return (await Promise.all(asked)).flat();
 }
 
 function answersFrom(endpoint: string, { header, role }: ReplicaStatus): readonly Answer[] {
