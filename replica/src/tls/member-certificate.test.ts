@@ -37,7 +37,7 @@ function save({ cert, key }: Issued): void {
   writeFileSync(files.keyFile, key);
 }
 
-async function open(): Promise<PeerTls["certificate"]> {
+async function open(peerUrl = "http://a.example:4101"): Promise<PeerTls["certificate"]> {
   const log = new ReplicaEvents({
     level: "info",
     write: (_level, { msgId, why }) => msgId === "certificate.refused" && refusals.push(why),
@@ -45,12 +45,17 @@ async function open(): Promise<PeerTls["certificate"]> {
   tls = await openPeerTls({
     files,
     isRequired: true,
-    peerUrl: "http://a.example:4101",
+    peerUrl,
     log,
     readEveryMs: 60_000,
   });
   return tls.certificate;
 }
+
+it("a member's certificate is valid for its host with a final dot", async () => {
+  save(usual);
+  expect((await open("http://a.example.:4101")).problems(Date.now())).toEqual([]);
+});
 
 const ofSite = () => opensslAuthority({ name: "a", issuer: site, extensions: member });
 

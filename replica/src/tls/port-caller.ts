@@ -29,7 +29,9 @@ export function isValidFor(certificate: X509Certificate, url: string): boolean {
   const host = hostOf(url);
   if (host === undefined) return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
-  return certificate.checkHost(host, { subject: "never" }) !== undefined;
+  // TLS clients ignore the final dot of an absolute name, but `checkHost` does not.
+  const names = [host, host.replace(/(?<=.)\.$/, "")];
+  return names.some((name) => certificate.checkHost(name, { subject: "never" }) !== undefined);
 }
 
 /** The host of a URL, without the brackets of an IPv6 address. */

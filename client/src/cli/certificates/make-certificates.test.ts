@@ -55,6 +55,11 @@ test("makes an authority once, and a certificate for each host and client", asyn
   ]);
 });
 
+test("makes certificates for a name with an underscore, and for one with a final dot", async () => {
+  expect(await make("app_store_1", "a.example.")).toMatchObject({ code: 0 });
+  for (const host of ["app_store_1", "a.example"]) expect(certificate(host).checkHost(host)).toBe(host);
+});
+
 test("explains how to create a cluster with the administrator's certificate, or how to get one", async () => {
   const without = await make("a.example");
   expect(without.stdout).toContain("--admin NAME");

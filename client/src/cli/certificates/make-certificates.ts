@@ -38,7 +38,8 @@ const AUTHORITY_DAYS = 3650;
 const CLOCKS_DIFFER_MS = 3_600_000;
 /** Programs on the host of a replica may call it by these names. */
 const ownNames = ["localhost", "127.0.0.1", "::1"];
-const hostName = /^(\*\.)?[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/i;
+/** RFC 1123 forbids underscores, but names of containers have them, and resolvers and TLS clients accept them. */
+const hostName = /^(\*\.)?\w([\w-]*\w)?(\.\w([\w-]*\w)?)*$/;
 const clientName = /^[\w.@-]{1,64}$/;
 
 /** Writes the certificates, and the authority if the folder has none. Checks everything before it writes a file. */
@@ -86,10 +87,18 @@ export async function makeCertificates(context: CommandContext, options: Certifi
 }
 
 function forReplica(folder: string, text: string): Wanted {
-  const hosts = text.split(",").map((host) => host.trim().replace(/^\[(.*)\]$/, "$1"));
+  const hosts = text.split(",").map(bareHost);
   const wrong = hosts.find((host) => isIP(host) === 0 && !hostName.test(host));
   if (wrong !== undefined) throw usage(`"${wrong}" is not a host name or an address, such as a.example`);
   return { ...named(folder, hosts[0]!), hosts: [...new Set([...hosts, ...ownNames])] };
+}
+
+/** A certificate has neither the brackets of an IPv6 address nor the final dot of an absolute name. */
+function bareHost(text: string): string {
+  return text
+    .trim()
+    .replace(/^\[(.*)\]$/, "$1")
+    .replace(/\.$/, "");
 }
 
 function forClient(folder: string, name: string, flag: string): Wanted {
