@@ -144,11 +144,17 @@ describe("a data directory with an ambiguous name is refused if it does not exis
     " /nowhere/data",
     "~/data",
     "$HOME/data",
+    "/nowhere/data # the second disk",
+    "/nowhere/data# the second disk",
     "",
     " ",
   ])("%j", (dataDir) => {
     expect(problem(() => loadConfig({ dataDir }, {}))).toMatch(/^--data-dir: /);
     expect(problem(() => loadConfig({}, { RSTORE_DATA_DIR: dataDir }))).toMatch(/^RSTORE_DATA_DIR: /);
+  });
+
+  test("a # in the name of a parent folder is not taken for a comment", () => {
+    expect(loadConfig({ dataDir: "/nowhere/C# work/data" }, {}).dataDir).toBe("/nowhere/C# work/data");
   });
 
   test("an existing directory is accepted", () => {
