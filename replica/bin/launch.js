@@ -2,7 +2,7 @@ import * as nodeModule from "node:module";
 import { fileURLToPath } from "node:url";
 
 // An import of node:fs would load all its exports, which takes a tenth of the time of a command.
-const { existsSync } = nodeModule.createRequire(import.meta.url)("node:fs");
+const { existsSync, statSync } = nodeModule.createRequire(import.meta.url)("node:fs");
 
 /** The launcher's process id, set for the process that it starts. */
 const launcherVariable = "RSTORE_LAUNCHER_PID";
@@ -26,6 +26,7 @@ export async function launch({ script, source, compiled, runsAnywhere = false })
   }
   if (!existsSync(source)) return import(compiled.href);
   const name = /[^/]+(?=\.js$)/.exec(script)?.[0] ?? "";
+  endIfPackagesAreDenied(name);
   const program = await programOfCheckout({ name, script, source, runsAnywhere });
   if (program === undefined) return;
   try {
@@ -35,6 +36,19 @@ export async function launch({ script, source, compiled, runsAnywhere = false })
     const missing = /^Cannot find package '(.+?)'/.exec(error?.message)?.[1];
     if (missing === undefined) throw error;
     console.error(`${name}: the package ${missing} is not installed: run "npm ci"`);
+    process.exit(1);
+  }
+}
+
+/** Node.js takes packages that this user may not read for missing, but another `npm ci` would not help. */
+function endIfPackagesAreDenied(name) {
+  const folder = fileURLToPath(new URL("../../node_modules", import.meta.url));
+  try {
+    statSync(`${folder}/.package-lock.json`);
+  } catch (error) {
+    if (error.code !== "EACCES") return;
+    const advice = 'run "chmod -R a+rX" on this folder, or "npm ci" again after "umask 022"';
+    console.error(`${name}: this user may not read ${folder}: ${advice}`);
     process.exit(1);
   }
 }

@@ -40,7 +40,9 @@ Example:
   rstore-replica --data-dir /var/lib/rstore --client-listen 0.0.0.0:4001 \\
     --client-advertise http://a.example:4001 --peer-listen 0.0.0.0:4101 --peer-advertise http://a.example:4101`,
     );
-  command.argument("[tool]", "restore, recover or inspect: used by `rstore restore` and `rstore recover`");
+  command
+    .argument("[tool]", "restore, recover or inspect: used by `rstore restore` and `rstore recover`")
+    .allowExcessArguments();
   for (const [key, schema] of Object.entries(configSchema.shape)) {
     // `--leave` alone is `--leave true`.
     const value = schema.safeParse("yes").data === true ? " [value]" : " <value>";
@@ -63,22 +65,24 @@ async function main(): Promise<void> {
   command.parse();
   const flags: Record<string, unknown> = command.opts();
   const file = typeof flags.config === "string" ? flags.config : undefined;
-  const config = loadConfig(flags, process.env, file);
+  const readConfig = () => loadConfig(flags, process.env, file);
   if (command.args.length > 0) {
-    await runTool(command, config);
+    await runTool(command, readConfig);
     return;
   }
+  const config = readConfig();
   const log = createLogger({ level: config.logLevel, format: config.logFormat, name: config.name });
   log.record("replica.starting", { version, dataDir: config.dataDir, node: process.version });
   await run(config, log);
 }
 
 /** Works on data directories for `rstore restore` and `rstore recover`. */
-async function runTool(command: Command, config: ReplicaConfig): Promise<void> {
+async function runTool(command: Command, readConfig: () => ReplicaConfig): Promise<void> {
   const { toolNamed } = await import("./restore/tools.ts");
   const tool = toolNamed(command.args.join(" "));
+  // A mistyped flag arrives as an argument. It is reported before the setting that is missing because of it.
   if (tool === undefined) command.error(`error: unknown argument "${command.args.join(" ")}"`);
-  const result = await tool(config, process.stdin, (error) => {
+  const result = await tool(readConfig(), process.stdin, (error) => {
     console.error(`rstore-replica: ${error.message}`);
     process.exit(error.exitCode);
   });

@@ -1,15 +1,11 @@
-import { spawnSync } from "node:child_process";
 import { chmodSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
-
-/** Permissions apply to root only without these capabilities. Other users don't have them, and may not drop them. */
-const dropping = "--bounding-set=-dac_override,-dac_read_search";
-const launcher = spawnSync("setpriv", [dropping, "true"]).status === 0 ? ["setpriv", dropping] : [];
+import { withoutRootAccess } from "../cluster/without-root-access.ts";
 
 async function deniedReplica() {
-  const cluster = await clusterForTest(1, { launcher });
+  const cluster = await clusterForTest(1, { launcher: withoutRootAccess });
   const replica = cluster.replica(0);
   await eventually("the log has its final form", async () => replica.log().includes("log.moved"));
   const allow = () => chmodSync(replica.dataDir, 0o700);
