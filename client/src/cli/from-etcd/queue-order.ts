@@ -36,10 +36,21 @@ export class QueueOrder {
 
   /** Yields the keys that must be created again, in the order in which to create them. */
   *misplaced(): Generator<StoredKey, void, undefined> {
-    for (const places of this.#queues.values()) {
+    for (const places of this.#outermostQueues()) {
       places.sort((a, b) => Number(a.original.createRevision - b.original.createRevision));
       const first = places.findIndex(({ copiedAt }, at) => at > 0 && copiedAt <= places[at - 1]!.copiedAt);
       if (first > 0) for (const { original } of places.slice(first)) yield original;
     }
+  }
+
+  /** A caller waits for all older keys under the name of its lock, so the queue of `db/` includes that of `db/users/`. */
+  #outermostQueues(): Place[][] {
+    const groups: string[][] = [];
+    for (const name of [...this.#queues.keys()].sort()) {
+      const group = groups.at(-1);
+      if (group !== undefined && name.startsWith(group[0]!)) group.push(name);
+      else groups.push([name]);
+    }
+    return groups.map((names) => names.flatMap((name) => this.#queues.get(name)!));
   }
 }
