@@ -264,6 +264,18 @@ test("an import names the cause of keys that are missing because their lease has
   expect(await run()).toMatchObject({ code: 1, stderr });
 });
 
+test("a terminal shows the progress while the order of a lock is restored", async () => {
+  fakeLeases().mockResolvedValue([60_000n, 60_000n]);
+  for (const lease of [7n, 8n]) {
+    from.leases.add(lease);
+    from.put(`lock/${lease}`, "", lease);
+  }
+  for (const lease of [8n, 7n]) await clientOf([to]).put(`lock/${lease}`, "", { lease });
+  const argv = ["--endpoints", to.url, "--timeout", "20s", "import", "--from-etcd", from.url, "--overwrite"];
+  const stderr = expect.stringMatching(/comparing .*restoring the order /s);
+  expect(await runCli(argv, { stderrIsTTY: true })).toMatchObject({ code: 0, stderr });
+});
+
 // The deadline is shorter than the retries of a call to etcd.
 test("a failed import does not wait for etcd's answer about a lease", { timeout: 45_000 }, async () => {
   from.leases.add(7n);

@@ -13,6 +13,7 @@ import { followReporter } from "./follow-reporter.ts";
 import { KeyList, keysText } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, Mirror } from "./mirror.ts";
+import type { QueueOrder } from "./queue-order.ts";
 
 export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
   /** Replaces `prefix` in rstore. */
@@ -351,7 +352,7 @@ class EtcdImport {
       throw new AdvisedError(exitCodes.error, message);
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
-    await mirror.reorder(queues);
+    await this.#reorder(queues);
     if (expired.count > 0) {
       context.progress(`left out ${keysText(expired)}: the attached lease has expired in etcd`);
     }
@@ -361,6 +362,12 @@ class EtcdImport {
       );
     }
     return revision;
+  }
+
+  async #reorder(queues: QueueOrder): Promise<void> {
+    const { context, mirror } = this.#parts;
+    const bar = new ProgressBar(context.io, "restoring the order");
+    await mirror.reorder(queues, (done, total) => bar.show(done, total)).finally(() => bar.clear());
   }
 
   async #checkProgramsStopped(revision: bigint): Promise<void> {

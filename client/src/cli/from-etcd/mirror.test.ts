@@ -100,7 +100,7 @@ async function reorderQueue(leases: readonly bigint[], arrange: <T>(writes: T[])
     deleteExtra: false,
     patienceMs: 60_000,
     onSilence: () => {},
-  }).reorder(queues);
+  }).reorder(queues, () => {});
   return { flushes, order: [...stored] };
 }
 

@@ -224,9 +224,10 @@ export class Mirror {
    * Creates keys again, so that each lock and election has the same holder and order as in etcd. Registries of services
    * name their keys in the same way, and may have thousands.
    */
-  async reorder(queues: QueueOrder): Promise<void> {
+  async reorder(queues: QueueOrder, shown: (keys: number, total: number) => void): Promise<void> {
     const keys = [...queues.misplaced()];
     for (let at = 0, count = 1; at < keys.length; ) {
+      shown(at, keys.length);
       const ordered = await this.#createAgain(keys.slice(at, at + count));
       at += ordered;
       count = Math.min(2 * ordered, reorderedMax);
