@@ -21,6 +21,8 @@ export interface ReplicaAddress {
   readonly tls?: CallerTls | undefined;
   /** The client port refuses plain connections. The peer port answers the same questions. */
   readonly isClientPortClosed?: boolean;
+  /** The election timeout of the store. A long one gives the replica more time to answer. */
+  readonly electionTimeoutMs?: number;
 }
 
 /** The certificate of an administrator, and the authority of the store, in PEM format. */
@@ -42,7 +44,12 @@ export interface TargetMember {
   readonly kind: "voter" | "learner";
 }
 
-const askTimeoutMs = 2000;
+/**
+ * A question takes up to four round trips with its new connection, so it may take one election timeout, within these
+ * limits. The upper limit keeps a reconcile that asks several silent replicas in turn shorter than the life of its plan.
+ */
+const askTimeoutMinMs = 2000;
+const askTimeoutMaxMs = 5000;
 /** Enough to commit two configurations on a slow disk. */
 const changeTimeoutMs = 30_000;
 const actTimeoutMs = 10_000;
@@ -52,15 +59,19 @@ const actTimeoutMs = 10_000;
  */
 export class ReplicaClient {
   readonly #address: ReplicaAddress;
+  readonly #askTimeoutMs: number;
   #probe: Promise<TlsProbe> | undefined;
 
   constructor(address: ReplicaAddress) {
     this.#address = address;
+    this.#askTimeoutMs = Math.min(askTimeoutMaxMs, Math.max(askTimeoutMinMs, address.electionTimeoutMs ?? 0));
   }
 
   /** The identity on the replica's disk. */
   identity(): Promise<GetIdentityResponse> {
-    return this.#call("GetIdentity", async () => (await this.#membership(askTimeoutMs)).getIdentity({}));
+    return this.#call("GetIdentity", async () =>
+      (await this.#membership(this.#askTimeoutMs)).getIdentity({}),
+    );
   }
 
   status(): Promise<StatusResponse> {
@@ -129,7 +140,7 @@ export class ReplicaClient {
   async isSecure(): Promise<boolean> {
     const { peerUrl, tls } = this.#address;
     if (tls === undefined || tls.isRequired) return tls !== undefined;
-    this.#probe ??= probeTls(secureUrl(peerUrl), optionsFrom(tls), askTimeoutMs);
+    this.#probe ??= probeTls(secureUrl(peerUrl), optionsFrom(tls), this.#askTimeoutMs);
     return (await this.#probe) === "secure";
   }
 
@@ -145,13 +156,13 @@ export class ReplicaClient {
 
   async #client<S extends DescService>(service: S): Promise<Client<S>> {
     return this.#address.isClientPortClosed === true
-      ? this.#peer(service, askTimeoutMs)
+      ? this.#peer(service, this.#askTimeoutMs)
       : this.#clientPort(service);
   }
 
   #clientPort<S extends DescService>(service: S): Client<S> {
     const { clientUrl, tls } = this.#address;
-    return connect(service, clientUrl, { tls, timeoutMs: askTimeoutMs });
+    return connect(service, clientUrl, { tls, timeoutMs: this.#askTimeoutMs });
   }
 
   async #call<T>(method: string, call: () => Promise<T>): Promise<T> {

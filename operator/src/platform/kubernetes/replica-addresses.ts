@@ -33,6 +33,7 @@ export function replicaAddresses({
     const isClientPortClosed = tlsModeOf(pod, "clients") === "required";
     addresses.set(slot, {
       ...addressOf(ip),
+      electionTimeoutMs: Math.round(store.spec.raft.electionTimeoutSeconds * 1_000),
       ...(tls && { tls }),
       ...(isClientPortClosed && { isClientPortClosed }),
     });
