@@ -2,14 +2,16 @@ import type { MemberId } from "../api/v1alpha1/types.ts";
 import { type Finding, trouble } from "./outcome.ts";
 import { hasMajority } from "./quorum-guard.ts";
 import { describeSlots } from "./slots.ts";
-import type { View } from "./view.ts";
+import { recordedVoters, type View } from "./view.ts";
 
 /**
  * Reports stalled disks that writes have to wait for. If all disks are slow, no member falls behind the leader, so nothing
- * else in the status shows that writes time out. A stalled follower that the majority does not need is left out.
+ * else in the status shows that writes time out. A stalled follower that the majority does not need is left out. Without a
+ * leader every stalled voter is reported, because a vote has to be written to the disk, too.
  */
 export function findStalledDisks(view: View): readonly Finding[] {
-  const voters = view.voters.map(({ id }) => id);
+  const hasLeader = view.configuration !== undefined;
+  const voters = (hasLeader ? view.voters : recordedVoters(view)).map(({ id }) => id);
   const stalled = voters.filter((id) => isDiskStalled(view, id));
   if (stalled.length === 0) return [];
   const working = new Set([...view.live].filter((id) => !stalled.includes(id)));
@@ -19,7 +21,8 @@ export function findStalledDisks(view: View): readonly Finding[] {
     view,
     stalled.flatMap((id) => view.slotOf(id) ?? []).sort((a, b) => a - b),
   );
-  const message = `writes are slow or time out, because they wait for the disk of ${slots}: look at the disks, and at \`rstore status\``;
+  const effect = hasLeader ? "writes are slow or time out" : "writes and elections are slow or fail";
+  const message = `${effect}, because they wait for the disk of ${slots}: look at the disks, and at \`rstore status\``;
   return [trouble("DiskStalled", message)];
 }
 

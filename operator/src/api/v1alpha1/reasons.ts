@@ -278,7 +278,7 @@ const degraded = {
   },
   DiskStalled: {
     meaning:
-      "A write to the disk has taken more than 1.5 election timeouts on the leader, or on so many voters that the others are no majority. Writes are slow, or time out and may still be applied. The status shows one moment, so this reason can come and go, and an idle store does not show it.",
+      "A write to the disk has taken more than 1.5 election timeouts on the leader, on so many voters that the others are no majority, or on any voter while there is no leader. Writes are slow, or time out and may still be applied. The status shows one moment, so this reason can come and go, and an idle store does not show it.",
     action: "See [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
   },
   TwoBudgets: {

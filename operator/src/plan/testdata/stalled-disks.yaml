@@ -27,3 +27,17 @@ given:
   configuration: { voters: a b c, leader: a }
   slots: [ { says: member a }, { says: stalled b }, { says: member c } ]
 steps: []
+---
+title: "stalled disks are reported while they keep the voters from electing a leader"
+given:
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:00Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:00Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:00Z" }
+  slots: [ { says: stalled-leaderless a }, { says: leaderless b }, { says: stalled-leaderless c } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True DiskStalled: writes and elections are slow or fail, because they wait for the disk of slots 0, 2: look at the disks, and at `rstore status`"
