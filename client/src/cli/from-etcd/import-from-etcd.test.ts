@@ -244,6 +244,23 @@ test("an import names the keys that it leaves out for their expired lease, and d
   expect.soft(stderr).toContain('left out the key "stale": the attached lease has expired in etcd');
 });
 
+test.each([
+  ["warns if the lease of a compared key has", true],
+  ["does not warn if no lease has", false],
+])("an import %s ended in etcd", async (_, ends) => {
+  from.leases.add(7n);
+  from.put("a", "1", 7n);
+  fakeLeases();
+  let reads = 0;
+  from.onRange = ({ revision }) => {
+    // The third read at a revision is the comparison.
+    if (revision > 0n && ++reads === 3 && ends) from.leases.delete(7n);
+  };
+  const { code, stdout, stderr } = await run();
+  expect([code, stdout]).toEqual([0, expect.stringContaining("the same key")]);
+  expect(stderr.includes("1 lease ended in etcd after revision 2")).toBe(ends);
+});
+
 test("an import fails if a lease has ended in rstore after its keys were compared", async () => {
   from.leases.add(7n);
   from.put("a", "1", 7n);

@@ -105,6 +105,8 @@ class EtcdImport {
   /** A signal has declared that the programs of etcd are stopped. */
   #isSignalled = false;
   #hasWarnedOfCorruption = false;
+  /** The leases of the keys that the last comparison found on both sides. */
+  #comparedLeases: ReadonlySet<bigint> = new Set();
   /** Error of a background task. */
   #failure: unknown;
 
@@ -177,6 +179,12 @@ class EtcdImport {
         throw new AdvisedError(exitCodes.error, message);
       }
       await leases.revokeEnded();
+      const ended = leases.countEnded(this.#comparedLeases);
+      if (ended > 0) {
+        context.progress(
+          `warning: ${numberText(ended)} ${plural(ended, "lease")} ended in etcd after revision ${revision}. The result counts the attached keys, but both stores delete them: programs must write them again`,
+        );
+      }
       return revision;
     } catch (error) {
       if (!(error instanceof AdvisedError)) context.progress(stoppedAdvice);
@@ -342,10 +350,11 @@ class EtcdImport {
     // The comparison finds the keys of leases that were lost before it.
     const hadLost = leases.takeLost();
     const bar = new ProgressBar(context.io, "comparing");
-    const { keys, different, kept, expired, queues } = await mirror
+    const { keys, different, kept, expired, queues, leaseIds } = await mirror
       .compare(revision, (done, total) => bar.show(done, total))
       .finally(() => bar.clear());
     this.#total.keys = keys;
+    this.#comparedLeases = leaseIds;
     if (different.count > 0) {
       if (hadLost || leases.takeLost()) context.progress(lostLeaseHint);
       const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again with --overwrite`;

@@ -60,6 +60,11 @@ export class LeaseCopies {
     return this.#copies.has(id) || this.#ended.has(id);
   }
 
+  /** How many of these leases are no longer renewed, because their originals have ended. Exact after `renewAll`. */
+  countEnded(ids: ReadonlySet<bigint>): number {
+    return this.#isSameStore ? 0 : [...ids].filter((id) => !this.#copies.has(id)).length;
+  }
+
   /** Whether rstore lacked the copy after a moment. Keys that were attached to it before are gone. */
   wasMissingSince(id: bigint, sinceMs: number): boolean {
     const missedMs = this.#copies.get(id)?.missedMs;

@@ -74,6 +74,8 @@ export interface Comparison {
   /** Keys of etcd alone, whose lease has expired there. */
   readonly expired: KeyList;
   readonly queues: QueueOrder;
+  /** The leases of the keys that both sides have. */
+  readonly leaseIds: ReadonlySet<bigint>;
 }
 
 export interface MirrorOptions {
@@ -202,6 +204,7 @@ export class Mirror {
     const { range, destination } = this.#options;
     const [different, kept, expired] = [new KeyList(), new KeyList(), new KeyList()];
     const queues = new QueueOrder();
+    const leaseIds = new Set<bigint>();
     const hasEnded = this.#endedLeases();
     let keys = 0;
     let total = 0;
@@ -211,13 +214,14 @@ export class Mirror {
       if (isSame(sides)) {
         keys++;
         queues.add(left!, right!.createRevision);
+        if (right!.lease !== undefined) leaseIds.add(right!.lease);
       } else if (await differs(sides, hasEnded)) {
         if (left !== undefined) keys++;
         different.add(destination, key);
       } else if (left === undefined) kept.add(destination, key);
       else expired.add(range.prefix, key);
     }
-    return { keys, different, kept, expired, queues };
+    return { keys, different, kept, expired, queues, leaseIds };
   }
 
   /**
