@@ -92,6 +92,10 @@ export type Admission =
 /** Whether a replica can be added. Only a replica with an empty disk can join. */
 export function admissionOf(identity: Identity, list: MemberList): Admission {
   const member = list.members.find(({ id }) => id === identity.memberId);
+  if (member?.kind === "voter" && identity.clusterId === 0n) {
+    const message = `it has the id of the voter ${member.name}, but no data, so its data directory is a copy, such as from a disk image: start it with an empty one`;
+    return { type: "refused", message };
+  }
   if (member !== undefined) return { type: "present", member };
   const peerUrl = identity.peerUrl;
   if (identity.removed) {

@@ -28,6 +28,7 @@ import { openTls, type ReplicaTls } from "./rpc/replica-tls.ts";
 import { RequestLog } from "./rpc/request-log.ts";
 import { usersMissing } from "./runtime/access-errors.ts";
 import { loopbackBehind, unreachableBy } from "./runtime/advertised-url.ts";
+import { withNewIdIfBlank } from "./runtime/blank-id.ts";
 import { systemClock } from "./runtime/clock.ts";
 import { collectReading } from "./runtime/collect-reading.ts";
 import type { ReplicaConfig } from "./runtime/config.ts";
@@ -173,7 +174,7 @@ async function openDirectory(
 ): Promise<{ directory: DataDirectory; waitsForFiles: () => boolean }> {
   const noted = (note: string): void => log.record("storage.repaired", { note });
   const machine = withPatience(systemMachine, noted);
-  const directory = await openDataDirectory(config.dataDir, {
+  const opened = await openDataDirectory(config.dataDir, {
     machine,
     randomBytes,
     decodeConfiguration,
@@ -183,6 +184,7 @@ async function openDirectory(
     noted,
     logFlushed: (entries) => metrics.runtime.logFlushEntries.observe(entries),
   });
+  const directory = config.join === "" ? opened : await withNewIdIfBlank(opened);
   return { directory, waitsForFiles: () => machine.isWaiting() };
 }
 

@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { cpSync } from "node:fs";
 import { promisify } from "node:util";
 import { Code } from "@connectrpc/connect";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
@@ -61,6 +62,36 @@ describe("replicas with --join", () => {
       const ids = (await cluster.listMembers()).members.map(({ id }) => id);
       return ids.includes(after) && !ids.includes(before);
     });
+    await votersAre(cluster, "r1", "r2", "r3");
+  });
+
+  it("are different members if their disks come from an image with a blank data directory (B1)", async () => {
+    const cluster = await clusterForTest(1);
+    const founder = cluster.replica(0);
+    await founder.kill();
+    const settings = { join: founder.peerUrl };
+    const hosts = await Promise.all([cluster.addReplica(settings), cluster.addReplica(settings)]);
+    const image = `${cluster.directory}/image`;
+    await hosts[0].stop();
+    cpSync(hosts[0].dataDir, image, { recursive: true });
+    const startFromImage = async (host: ReplicaProcess): Promise<void> => {
+      await host.kill();
+      host.wipe();
+      cpSync(image, host.dataDir, { recursive: true });
+      await host.start();
+    };
+    await Promise.all(hosts.map(startFromImage));
+    expect(await hosts[0].memberId()).not.toBe(await hosts[1].memberId());
+    await founder.start();
+    await votersAre(cluster, "r1", "r2", "r3");
+
+    // Under its earlier id, the host would be a voter that has forgotten its votes and its log.
+    const before = await hosts[0].memberId();
+    await startFromImage(hosts[0]);
+    expect(await hosts[0].memberId()).not.toBe(before);
+    await eventually("it has replaced its former self", async () =>
+      (await cluster.listMembers()).members.every(({ id }) => id !== before),
+    );
     await votersAre(cluster, "r1", "r2", "r3");
   });
 

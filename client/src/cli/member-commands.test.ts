@@ -75,7 +75,9 @@ beforeEach(async () => {
       transferLeadership: ({ targetId }) => ({ leaderId: targetId || 2n, term: 9n }),
     },
   };
-  newcomer.hooks = { membership: { getIdentity: () => identity({}) } };
+  const hasVote = () => members.some(({ id, kind }) => id === 4n && kind === MemberKind.VOTER);
+  const getIdentity = () => identity({ clusterId: hasVote() ? leader.clusterId : 0n });
+  newcomer.hooks = { membership: { getIdentity } };
 });
 
 afterEach(async () => {
@@ -319,6 +321,13 @@ test("a change reaches a leader whose connection takes more than 2 s to open", a
   const { code } = await rstore("member", "remove", "c", "--wait", "20s");
   await proxy.stop();
   expect([code, shapes()]).toEqual([0, [["a:voter", "b:voter"]]]);
+});
+
+test("add refuses a blank replica that has the id of a voter, as one from the same disk image does (B1)", async () => {
+  members.push(voter(4n, "twin", "http://twin:1"));
+  newcomer.hooks.membership!.getIdentity = () => identity({});
+  const { code, stderr } = await rstore("member", "add", "--peer-url", newcomer.url);
+  expect([code, stderr]).toEqual([4, expect.stringContaining("has the id of the voter twin")]);
 });
 
 test("the leader is not removed if the other voters are far away and can't reach each other", async () => {

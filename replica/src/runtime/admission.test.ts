@@ -72,19 +72,6 @@ describe("a replica that asks for a place", () => {
     expect(planFor(2, ready)).toEqual(["voter 1", "learner 3", "voter 2"]);
   });
 
-  test("is listed at its corrected address if it is blank, and the leader has not reached the first one", () => {
-    const corrected = { ...serverAt(2), peerUrl: "http://corrected:4101" };
-    const plan = (kind: "voter" | "learner", isActive: boolean, clusterId = 0n) => {
-      const listing = listingOf([1, "voter", true], [2, kind, isActive]);
-      const company = { ids: new Set([2n]), isPatient: true };
-      return planAdmission(listing, 1n, { ...corrected, clusterId }, company)?.slice(1);
-    };
-    expect(plan("learner", false)).toEqual([{ ...corrected, kind: "learner" }]);
-    expect(plan("learner", true)).toEqual([{ ...serverAt(2), kind: "voter" }]);
-    expect(plan("learner", false, 7n)).toBeUndefined();
-    expect(plan("voter", false)).toBeUndefined();
-  });
-
   test("takes the place of its former self, whose disk was lost, in one change (B1)", () => {
     const before = listingOf([1, "voter", true], [2, "voter", false], [3, "voter", true]);
     expect(planFor(12, before)).toEqual(["voter 1", "voter 2", "voter 3", "learner 12"]);

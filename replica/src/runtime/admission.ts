@@ -73,10 +73,7 @@ export class Admissions {
     const target = planAdmission(listing, memberId, newcomer, company);
     if (target !== undefined) {
       const { invitations, members, configurationIndex } = listing;
-      // Another address needs a token, too: otherwise any replica could join under the id of a silent learner.
-      const addressIn = (list: readonly Pick<TargetMember, "id" | "peerUrl">[]) =>
-        list.find(({ id }) => id === newcomer.id)?.peerUrl;
-      const isNew = addressIn(members) !== addressIn(target);
+      const isNew = !members.some(({ id }) => id === newcomer.id);
       const left = isNew && token ? withoutInvitation(invitations, token, time.wallMs) : invitations;
       await this.#api.changeMembership(configurationIndex, target, options, left);
     }
@@ -120,7 +117,7 @@ export class Admissions {
 export function planAdmission(
   listing: Pick<MemberListing, "members" | "progress">,
   leaderId: bigint,
-  { clusterId, ...newcomer }: Newcomer,
+  { clusterId: _clusterId, ...newcomer }: Newcomer,
   company: Company,
 ): TargetMember[] | undefined {
   const { members, progress } = listing;
@@ -131,12 +128,10 @@ export function planAdmission(
   refuseSharedAddress(newcomer, members, isActive);
   const isFormerSelf = (member: TargetMember, of: Omit<TargetMember, "kind">): boolean =>
     member.id !== of.id && member.peerUrl === of.peerUrl && member.name === of.name && !isActive(member.id);
-  // A blank replica dials no member, so only this request can tell the leader of a corrected address.
-  const isMisplaced = clusterId === 0n && own?.peerUrl !== newcomer.peerUrl && !isActive(newcomer.id);
-  if (own === undefined || isMisplaced) {
+  if (own === undefined) {
     // A former voter keeps its vote until the newcomer has caught up.
     const staying = members.filter(
-      (one) => one !== own && (one.kind !== "learner" || !isFormerSelf(targetFrom(one), newcomer)),
+      (one) => one.kind !== "learner" || !isFormerSelf(targetFrom(one), newcomer),
     );
     return [...staying.map(targetFrom), { ...newcomer, kind: "learner" }];
   }
