@@ -7,7 +7,8 @@ const misreadings: readonly (readonly [pattern: RegExp, what: string])[] = [
   [/^\s|\s$/, "begins or ends with white space: remove it"],
   [/^~(\/|$)|\$\w|\$\{/, "contains a variable that only a shell replaces: write the full path"],
   // The files of variables of systemd and Docker keep a comment after a value as a part of the value.
-  [/(\s#|#\s)[^/]*$/, "ends with a comment: move the comment to a line of its own"],
+  // A number, as in "replica #1", is no comment.
+  [/\s#(?!\d)/, "does not exist, and has a comment in its name: move the comment to a line of its own"],
 ];
 
 /**

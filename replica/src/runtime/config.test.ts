@@ -145,7 +145,8 @@ describe("a data directory with an ambiguous name is refused if it does not exis
     "~/data",
     "$HOME/data",
     "/nowhere/data # the second disk",
-    "/nowhere/data# the second disk",
+    "/nowhere/data #second disk",
+    "/nowhere/data # was /var/lib/rstore",
     "",
     " ",
   ])("%j", (dataDir) => {
@@ -153,8 +154,8 @@ describe("a data directory with an ambiguous name is refused if it does not exis
     expect(problem(() => loadConfig({}, { RSTORE_DATA_DIR: dataDir }))).toMatch(/^RSTORE_DATA_DIR: /);
   });
 
-  test("a # in the name of a parent folder is not taken for a comment", () => {
-    expect(loadConfig({ dataDir: "/nowhere/C# work/data" }, {}).dataDir).toBe("/nowhere/C# work/data");
+  test.each(["/nowhere/replica #1", "/nowhere/C# data"])("the # in %j begins no comment", (dataDir) => {
+    expect(loadConfig({ dataDir }, {}).dataDir).toBe(dataDir);
   });
 
   test("an existing directory is accepted", () => {
