@@ -57,6 +57,15 @@ it("a member's certificate is valid for its host with a final dot", async () => 
   expect((await open("http://a.example.:4101")).problems(Date.now())).toEqual([]);
 });
 
+it.each([".example", ".example.", "b.example."])(
+  "the certificate of a.example is not valid for %s",
+  async (host) => {
+    save(usual);
+    const problems = (await open(`http://${host}:4101`)).problems(Date.now());
+    expect(problems).toEqual([expect.stringContaining(`is not valid for ${host}, `)]);
+  },
+);
+
 const ofSite = () => opensslAuthority({ name: "a", issuer: site, extensions: member });
 
 it.each([

@@ -27,10 +27,11 @@ export function callerFrom(certificate: X509Certificate): PortCaller | undefined
 
 export function isValidFor(certificate: X509Certificate, url: string): boolean {
   const host = hostOf(url);
-  if (host === undefined) return false;
+  // `checkHost` takes ".example" for any name in that domain.
+  if (host === undefined || host.startsWith(".")) return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   // TLS clients ignore the final dot of an absolute name, but `checkHost` does not.
-  const names = [host, host.replace(/(?<=.)\.$/, "")];
+  const names = [host, host.replace(/\.$/, "")];
   return names.some((name) => certificate.checkHost(name, { subject: "never" }) !== undefined);
 }
 
