@@ -1,4 +1,6 @@
 import { X509Certificate } from "node:crypto";
+import dns from "node:dns";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createServer as createHttp2Server, createSecureServer } from "node:http2";
 import { type AddressInfo, connect, createServer as createTcpServer, type Server } from "node:net";
@@ -10,6 +12,7 @@ import {
   type TestAuthority,
 } from "@rstore/proto/testing/test-authority";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { connectSocket } from "./connect-socket.ts";
 import { runCli } from "./testing/cli-run.ts";
 import { clientOf, ends, failure, replica } from "./testing/client-harness.ts";
 
@@ -77,6 +80,19 @@ describe("a client over TLS", () => {
     const url = await tlsReplica(await issue());
     const client = clientOf([url], { timeoutMs: 300, tls: { ca: authority.cert } });
     await expect.poll(async () => (await failure(client.put("a", "1"))).message).toMatch(expected);
+  });
+
+  test("names a server without the final dot of its host, which servers in Go refuse (RFC 6066 §3)", async () => {
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation((...args: unknown[]) => {
+      process.nextTick(args.at(-1) as () => void, null, [{ address: "127.0.0.1", family: 4 }]);
+    });
+    ends.push(() => lookup.mockRestore());
+    const { cert, key } = await authority.issue("server", { hosts: ["store.example"] });
+    const server = createServer({ cert, key });
+    const socket = connectSocket(`https://store.example.:${await portOf(server)}`, { ca: authority.cert });
+    ends.push(() => socket.destroy());
+    const [[accepted]] = await Promise.all([once(server, "secureConnection"), once(socket, "secureConnect")]);
+    expect([lookup.mock.lastCall?.[0], accepted.servername]).toEqual(["store.example.", "store.example"]);
   });
 
   test("says that a replica does not speak TLS", async () => {

@@ -1,5 +1,6 @@
 import * as net from "node:net";
 import * as tls from "node:tls";
+import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { TlsOptions } from "./types.ts";
 
@@ -12,7 +13,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const socket = isPlain
     ? net.connect(place)
     : tls.connect({
-        ...(net.isIP(host) === 0 && { servername: host }),
+        servername: serverNameOf(host),
         // Node.js accepts any Uint8Array, but its types allow only Buffers.
         ...(options as tls.ConnectionOptions),
         ...place,

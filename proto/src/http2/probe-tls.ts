@@ -1,5 +1,5 @@
-import { isIP } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
+import { serverNameOf } from "./server-name.ts";
 import { sharedLookup } from "./shared-lookup.ts";
 
 /**
@@ -15,7 +15,7 @@ export function probeTls(url: string, options: ConnectionOptions, timeoutMs: num
   const host = hostname.replace(/^\[(.*)\]$/, "$1");
   return new Promise((resolve) => {
     const socket = connect({
-      ...(isIP(host) === 0 && { servername: host }),
+      servername: serverNameOf(host),
       ...options,
       host,
       port: Number(port || 443),

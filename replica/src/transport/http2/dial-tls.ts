@@ -1,5 +1,5 @@
-import { isIP } from "node:net";
 import { checkServerIdentity, connect, createSecureContext, type SecureContext } from "node:tls";
+import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { ServerCertificate } from "../../tls/server-certificate.ts";
 import { type DialSocket, placeOf } from "./session.ts";
@@ -15,7 +15,7 @@ export function dialTls(certificate: ServerCertificate): DialSocket {
     const socket = connect({
       ...place,
       lookup: sharedLookup,
-      ...(isIP(place.host) === 0 && { servername: place.host }),
+      servername: serverNameOf(place.host),
       secureContext,
       // NODE_TLS_REJECT_UNAUTHORIZED=0 must not switch the check off.
       rejectUnauthorized: true,
