@@ -110,8 +110,9 @@ export async function eachStatus(
   /** An attempt of this length without an answer is the last one. No length is enough until a replica has answered. */
   let enoughMs = Number.POSITIVE_INFINITY;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    // Each attempt gets twice the time, because all replicas may be far away.
-    for (let attemptMs = silentMemberMs; ; attemptMs *= 2) {
+    // Each attempt gets at least twice the time, because all replicas may be far away. It opens a new connection, so the
+    // second one gets the whole wait for a silent replica.
+    for (let attemptMs = silentMemberMs; ; attemptMs = Math.max(2 * attemptMs, silentMs(context))) {
       const askedMs = performance.now();
       const leftMs = Math.max(1, deadlineMs - askedMs);
       const timeoutMs = Math.min(leftMs, attemptMs);

@@ -373,6 +373,14 @@ describe("the cluster", () => {
     expect(shown).toMatchObject({ code: 0, stderr: "" });
   });
 
+  test("status waits a quarter of the timeout for a member that connects slowly, although another has answered", async () => {
+    fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a" }) };
+    const proxy = await new TcpProxy(fake.url, { handshakeMs: 4_500 }).start();
+    const shown = await rstore(`--endpoints ${fake.url},${proxy.url} --timeout 40s status --only`.split(" "));
+    await proxy.stop();
+    expect(shown).toMatchObject({ code: 0, stderr: "" });
+  });
+
   test("top waits for members that are far away if the timeout allows it", async () => {
     fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a", role: Role.LEADER }) };
     const proxy = await new TcpProxy(fake.url, { roundTripMs: 700 }).start();

@@ -6,14 +6,16 @@ export class TcpProxy {
   readonly #sockets = new Set<net.Socket>();
   connections = 0;
 
-  constructor(targetUrl: string, { roundTripMs = 0 } = {}) {
+  /** `handshakeMs` delays only the first bytes of the replica, as the round trips of TCP and TLS do. */
+  constructor(targetUrl: string, { roundTripMs = 0, handshakeMs = 0 } = {}) {
     const { hostname, port } = new URL(targetUrl);
     this.#server = net.createServer((inner) => {
       this.connections++;
       const outer = net.connect(Number(port), hostname);
       inner.pipe(outer);
-      if (roundTripMs === 0) outer.pipe(inner);
-      else pipeLate(outer, inner, roundTripMs);
+      if (handshakeMs > 0) setTimeout(() => outer.pipe(inner), handshakeMs).unref();
+      else if (roundTripMs > 0) pipeLate(outer, inner, roundTripMs);
+      else outer.pipe(inner);
       for (const socket of [inner, outer]) {
         this.#sockets.add(socket);
         socket.on("error", () => {});
