@@ -94,3 +94,15 @@ test("the wait for an answer is counted from the first call of the store", async
   await context.withClient(work, { endpoints, timeoutMs: 5_000, firstCall: firstCall.promise });
   expect(stderr.read()).toBe("rstore: no answer yet from http://127.0.0.1:1, trying for 5 s\n");
 });
+
+test("a command that asks a silent replica again and again says so once", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stderr = Object.assign(new PassThrough({ encoding: "utf8" }), { isTTY: true });
+  const command = { optsWithGlobals: () => ({}) } as unknown as Command;
+  const context = new CommandContext({ stderr, env: {} } as Partial<CliIo> as CliIo, command);
+  const options = { endpoints: ["http://127.0.0.1:1"], timeoutMs: 2_000 };
+  await context.withClient(() => vi.advanceTimersByTimeAsync(2_000), options);
+  await context.withClient(() => vi.advanceTimersByTimeAsync(2_000), options);
+  expect(stderr.read()).toBe("rstore: no answer yet from http://127.0.0.1:1, trying for 2 s\n");
+});

@@ -56,6 +56,8 @@ export class CommandContext {
   #password: Promise<string> | undefined;
   /** The contents of pipes by path. A pipe can be read only once. Regular files are read again, because they may be renewed. */
   readonly #piped = new Map<string, Buffer>();
+  /** The notices of silent replicas that were printed. Some commands ask the same replica again and again. */
+  readonly #silenceNotices = new Set<string>();
 
   constructor(io: CliIo, command: Command) {
     this.io = io;
@@ -193,7 +195,9 @@ export class CommandContext {
     const reportSilence = (): void => {
       // Every response of a working cluster contains the leader.
       if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined) return;
-      this.progress(`rstore: no answer yet from ${endpoints.join(", ")}, trying for ${timeoutMs / 1_000} s`);
+      const notice = `rstore: no answer yet from ${endpoints.join(", ")}, trying for ${timeoutMs / 1_000} s`;
+      if (!this.#silenceNotices.has(notice)) this.progress(notice);
+      this.#silenceNotices.add(notice);
     };
     let timer: NodeJS.Timeout | undefined;
     void firstCall.then(() => {
