@@ -129,7 +129,7 @@ export class Connection implements ReplicaConnection {
       return;
     }
     this.#session = late;
-    newer?.destroy("an earlier connection has opened first");
+    newer?.destroy(`no connection within ${this.#options.connectTimeoutMs} ms`);
   }
 }
 

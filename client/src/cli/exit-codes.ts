@@ -85,8 +85,10 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
   "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
 };
 
-const noReplicaAdvice =
-  "is a replica running there? Name another with --endpoints, or start a cluster with `rstore local up`.";
+function noReplicaAdvice({ message }: RstoreError): string {
+  const ifFar = /no connection (within|to)/.test(message) ? " If it is far away, raise --timeout." : "";
+  return `is a replica running there? Name another with --endpoints, or start a cluster with \`rstore local up\`.${ifFar}`;
+}
 
 function connectionAdvice(error: RstoreError): string | undefined {
   const fault = connectionFault(error);
@@ -134,7 +136,7 @@ export function isPeerPortUnreached(error: RstoreError): boolean {
 export function adviceFrom(error: unknown): string | undefined {
   if (!(error instanceof RstoreError)) return undefined;
   if (error.facts.subject === peerPortSubject) return peerRefusalAdvice(error) ?? peerPortAdvice;
-  if (isConnectionError(error)) return connectionAdvice(error) ?? noReplicaAdvice;
+  if (isConnectionError(error)) return connectionAdvice(error) ?? noReplicaAdvice(error);
   switch (error.reason) {
     case "deadline-exceeded":
       if (error.facts.revision !== undefined) {
