@@ -88,15 +88,18 @@ function isSilent({ error }: EndpointResult<unknown>): boolean {
 }
 
 /**
- * The status of a replica for a check that the command can do without. It waits less than the command's timeout, because the
- * replica may be down. The call has no user: the status needs none, and a login is valid in one cluster only.
+ * The status of a replica for a check that the command can do without. It waits less than the command's timeout, unless the
+ * replica is known to run. The call has no user: the status needs none, and a login is valid in one cluster only.
  */
 export async function statusForCheck(
   context: CommandContext,
   endpoint: string,
+  { isRunning = false } = {},
 ): Promise<ReplicaStatus | undefined> {
-  const first = await askWithoutUser(context, endpoint, Math.min(refusalMs, context.options.timeout));
-  return (isSilent(first) ? await askWithoutUser(context, endpoint, silentMs(context)) : first).result;
+  const { timeout } = context.options;
+  const first = await askWithoutUser(context, endpoint, Math.min(refusalMs, timeout));
+  const waitMs = isRunning ? Math.min(timeout, silentMaxMs) : silentMs(context);
+  return (isSilent(first) ? await askWithoutUser(context, endpoint, waitMs) : first).result;
 }
 
 /** The status of several replicas. An unreachable replica does not delay the others. */

@@ -339,7 +339,8 @@ test("the leader is not removed if the other voters are far away and can't reach
     const voter = await replica({ maintenance: { status: () => ({ header, disconnectedVoters: [other] }) } });
     members[at] = { ...members[at]!, clientUrl: await farUrlOf(voter) };
   }
-  const { code, stderr } = await rstore("member", "remove", "a");
+  // The voters need more than a quarter of this timeout to answer.
+  const { code, stderr } = await rstore("member", "remove", "a", "--timeout", "8s");
   expect([code, stderr]).toEqual([4, expect.stringContaining("b has no connection to c")]);
 });
 

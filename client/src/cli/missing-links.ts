@@ -27,9 +27,10 @@ interface MissingLink {
  */
 async function askLinks(context: CommandContext, voters: readonly Member[]): Promise<MissingLink[]> {
   const statuses = await Promise.all(
-    voters.map(async ({ id, clientUrl }) => {
-      const status = await statusForCheck(context, context.memberUrl(clientUrl));
-      return status?.header.memberId === id ? status : undefined;
+    voters.map(async (voter) => {
+      const endpoint = context.memberUrl(voter.clientUrl);
+      const status = await statusForCheck(context, endpoint, { isRunning: isActive(voter) });
+      return status?.header.memberId === voter.id ? status : undefined;
     }),
   );
   const running = voters.filter((voter, at) => statuses[at] !== undefined || isActive(voter));
