@@ -140,6 +140,20 @@ describe("replicas with --join", () => {
     await eventually("the problem ends", async () => (await rstore(other, ["health"])).code === 0);
   });
 
+  it("report that the data directory of a lone member was copied to another host (B3)", async () => {
+    const cluster = await clusterForTest(1);
+    const original = cluster.replica(0);
+    const other = await clusterForTest(0);
+    await original.stop();
+    cpSync(original.dataDir, `${other.directory}/r1`, { recursive: true });
+    await original.start();
+    const copy = await other.addReplica({ join: original.peerUrl });
+    const problem = /problem\.raised.*in its --join runs on a copy of the same data directory/;
+    await eventually("the log reports the other host", () => problem.test(copy.log()));
+    const health = await rstore(other, ["health"]);
+    expect(health).toMatchObject({ code: 6, stdout: expect.stringContaining(original.peerUrl) });
+  });
+
   it("join with the certificate of a member, which is valid only for their own address, and leave with it", async () => {
     const authority = await createTestAuthority();
     onTestFinished(() => authority.close());

@@ -2,7 +2,7 @@ import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
 import { timeoutText, withWholeTime } from "../error-texts.ts";
 import { isLateLogin, RstoreError } from "../errors.ts";
-import type { ReplicaStatus } from "../types.ts";
+import type { MemberList, ReplicaStatus } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
 import { knownMembers } from "./known-members.ts";
@@ -144,11 +144,13 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
   if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
   if (given) return context.endpoints;
   try {
-    const { header, members } = await context.withClient(knownMembers);
-    const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl)).filter((url) => url !== "");
+    const list = await context.withClient(knownMembers);
+    const urls = list.members
+      .map(({ clientUrl }) => context.memberUrl(clientUrl))
+      .filter((url) => url !== "");
     if (urls.length === 0) return context.endpoints;
     // A member and the one that replaces it on the same host share a URL until the change ends.
-    return [...new Set(urls), ...(await foreignEndpoints(context, header.clusterId, urls))];
+    return [...new Set(urls), ...(await foreignEndpoints(context, list, urls))];
   } catch (error) {
     if (error instanceof RstoreError) return context.endpoints;
     throw error;
@@ -158,19 +160,43 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
 /** Each of several clusters looks healthy by itself, while clients write to any of them (B3). */
 async function foreignEndpoints(
   context: CommandContext,
-  clusterId: bigint,
+  { header: { clusterId }, members }: MemberList,
   memberUrls: readonly string[],
 ): Promise<string[]> {
   if (context.endpoints.length === 1) return [];
   const others = context.endpoints.filter((endpoint) => !memberUrls.includes(endpoint));
   const statuses = await Promise.all(others.map((endpoint) => statusForCheck(context, endpoint)));
-  return others.filter((_, at) => ![0n, clusterId].includes(statuses[at]?.header.clusterId ?? 0n));
+  const isForeign = ({ header, name, role }: ReplicaStatus): boolean => {
+    if (header.clusterId !== clusterId) return header.clusterId !== 0n;
+    // A copy of a lone member leads a cluster of its own, with the same ids.
+    return (
+      role === "leader" && members.some((member) => member.id === header.memberId && member.name !== name)
+    );
+  };
+  return others.filter((_, at) => statuses[at] !== undefined && isForeign(statuses[at]));
 }
 
-/** Undefined unless the replicas belong to different clusters. */
+/** Undefined unless the replicas belong to different clusters, or are copies of one member. */
 export function splitText(all: readonly (ReplicaStatus | undefined)[]): string | undefined {
-  const ids = new Set(all.map((one) => one?.header.clusterId ?? 0n));
-  const clusters = [...ids].filter((id) => id !== 0n).map(idText);
-  if (clusters.length <= 1) return undefined;
-  return `the replicas belong to different clusters, ${clusters.join(" and ")}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
+  const members = all.flatMap((one) => (one === undefined || one.header.clusterId === 0n ? [] : [one]));
+  const finding = clustersText(members) ?? copiesText(members);
+  if (finding === undefined) return undefined;
+  return `${finding}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
+}
+
+function clustersText(members: readonly ReplicaStatus[]): string | undefined {
+  const clusters = [...new Set(members.map(({ header }) => idText(header.clusterId)))];
+  return clusters.length > 1
+    ? `the replicas belong to different clusters, ${clusters.join(" and ")}`
+    : undefined;
+}
+
+/** Two endpoints with one id may be addresses of the same replica. With different names they are not. */
+function copiesText(members: readonly ReplicaStatus[]): string | undefined {
+  for (const { header, name } of members) {
+    const copy = members.find((other) => other.header.memberId === header.memberId && other.name !== name);
+    if (copy === undefined) continue;
+    return `${name} and ${copy.name} are both member ${idText(header.memberId)}, and run on copies of one data directory`;
+  }
+  return undefined;
 }

@@ -39,6 +39,27 @@ describe("endpoints of different clusters, as after a restore on every host (B3)
   });
 });
 
+test.each([
+  ["status", 0],
+  ["health --members", 6],
+  ["hash", 1],
+])(
+  "%s reports two hosts with copies of one data directory, and ends with code %i (B3)",
+  async (command, code) => {
+    const [one, other] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
+    for (const [fake, name] of [
+      [one, "a"],
+      [other, "b"],
+    ] as const) {
+      fake.hooks.maintenance!.status = () => ({ header: fake.header(), name, role: Role.LEADER });
+      const members = [{ id: 1n, name, clientUrl: fake.url }];
+      fake.hooks.cluster = { listMembers: () => ({ header: fake.header(), members }) };
+    }
+    const run = await runCli(["--endpoints", `${one.url},${other.url}`, ...command.split(" ")]);
+    expect(run).toMatchObject({ code, stderr: expect.stringContaining("are both member 0000000000000001") });
+  },
+);
+
 test("an endpoint that is another address of a member is not shown as a further one", async () => {
   const member = await replicaOf(0xc1n);
   const alias = await replicaOf(0xc1n, member.url);

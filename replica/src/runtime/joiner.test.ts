@@ -101,6 +101,11 @@ test.each([
   expect(await reportedBy(kinds, { clusterId })).toEqual([other]);
 });
 
+test("a lone voter does not take another address of its own for a copy", async () => {
+  const itself = { clusterId: 1n, memberId: identity.memberId, peerUrl: identity.peerUrl };
+  expect(await reportedBy(["voter"], itself)).toEqual([undefined]);
+});
+
 const notConnected = Object.assign(new Error("connect ECONNREFUSED"), { syscall: "connect" });
 
 test.each([

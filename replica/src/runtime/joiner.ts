@@ -142,8 +142,8 @@ export class Joiner {
   }
 
   /**
-   * A restore or a bootstrap may have made a second cluster beside the one to join (B3). Only a lone voter compares: the
-   * `--join` of older members may name addresses that another store has taken over.
+   * A restore, a bootstrap or a copy of a lone member's data directory may have made a second cluster beside the one to
+   * join (B3). Only a lone voter compares: the `--join` of older members may name addresses that another store has taken over.
    */
   async #compareClusters(): Promise<void> {
     const { api, clock } = this.#parts;
@@ -167,8 +167,9 @@ export class Joiner {
   }
 
   async #otherCluster(ownClusterId: bigint): Promise<PeerCluster | undefined> {
-    const found = await clustersAt(this.#parts.call, this.#others(), IDENTITY_MAX_MS);
-    return found.find(({ clusterId }) => clusterId !== ownClusterId);
+    const { api, call } = this.#parts;
+    const found = await clustersAt(call, this.#others(), IDENTITY_MAX_MS, api.identity());
+    return found.find(({ clusterId, isCopy }) => clusterId !== ownClusterId || isCopy === true);
   }
 
   /**

@@ -151,13 +151,9 @@ export class Replica implements ReplicaApi, StateReads {
 
   /** The replica serves on, because its cluster may be the right one, as after a restore beside an old member. */
   #secondCluster(): string | undefined {
-    if (this.#otherCluster === undefined) return undefined;
-    const { peerUrl, clusterId } = this.#otherCluster;
-    const finding =
-      clusterId === undefined
-        ? "does not name its cluster, so there may be two: check the port and the certificates for members, and"
-        : `belongs to cluster ${formatId(clusterId)}, so clients may write to either:`;
-    return `this replica is the only voter of its cluster, and ${peerUrl} in its --join ${finding} see "Two clusters" in docs/guide/backup.md`;
+    const other = this.#otherCluster;
+    if (other === undefined) return undefined;
+    return `this replica is the only voter of its cluster, and ${other.peerUrl} in its --join ${findingText(other)} see "Two clusters" in docs/guide/backup.md`;
   }
 
   /** Such a member answers, and stores and acknowledges nothing (B12). The operator recognizes this text. */
@@ -310,4 +306,14 @@ export class Replica implements ReplicaApi, StateReads {
 
 function refuse(error: unknown): never {
   throw storageRefusal(error);
+}
+
+function findingText({ clusterId, isCopy }: PeerCluster): string {
+  if (clusterId === undefined) {
+    return "does not name its cluster, so there may be two: check the port and the certificates for members, and";
+  }
+  const what = isCopy
+    ? "runs on a copy of the same data directory"
+    : `belongs to cluster ${formatId(clusterId)}`;
+  return `${what}, so clients may write to either:`;
 }
