@@ -45,13 +45,31 @@ export function askIdentity(peerUrl: string, options: PeerCallOptions): Promise<
 }
 
 /** The peer URL of the leader, from a linearizable list of members. */
-export async function leaderPeerUrl(client: Client): Promise<string> {
+async function leaderPeerUrl(client: Client): Promise<string> {
   const list = await client.listMembers();
   const leader = list.members.find(({ id }) => id === list.header.leaderId);
   if (leader === undefined) {
     throw new RstoreError("no-leader", "the cluster has no leader now: try again in a few seconds");
   }
   return leader.peerUrl;
+}
+
+/** Calls the peer port of the leader. If another member has become the leader meanwhile, the call is repeated there. */
+export async function atLeader<T>(
+  client: Client,
+  call: (leader: MembershipClient) => Promise<T>,
+  options: PeerCallOptions & { readonly timeoutMs: number },
+): Promise<T> {
+  const deadlineMs = performance.now() + options.timeoutMs;
+  for (;;) {
+    try {
+      return await withMembershipClient(await leaderPeerUrl(client), call, options);
+    } catch (error) {
+      const hasMoved = error instanceof RstoreError && error.reason === "not-leader";
+      if (!hasMoved || performance.now() >= deadlineMs) throw error;
+    }
+    await pause(pollIntervalMs, undefined);
+  }
 }
 
 /**

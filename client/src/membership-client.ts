@@ -95,7 +95,12 @@ export class MembershipClient {
    */
   async invite(tokenDigest: Uint8Array, ttlMs: number, options: CallOptions = {}): Promise<boolean> {
     const request = { tokenDigest, ttlMs: BigInt(Math.ceil(ttlMs)) };
-    const answer = await this.#call(MembershipService.method.invite, request, options, false);
+    const answer = await this.#call(
+      MembershipService.method.invite,
+      request,
+      { ...options, isAtLeader: true },
+      false,
+    );
     return answer.needed;
   }
 
@@ -107,7 +112,7 @@ export class MembershipClient {
     const { leaderId, term } = await this.#call(
       MembershipService.method.transferLeadership,
       { targetId },
-      options,
+      { ...options, isAtLeader: true },
       true,
     );
     return { leaderId, term };
@@ -132,7 +137,7 @@ export class MembershipClient {
   #call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    options: CallOptions & Pick<UnaryOptions<O>, "isIdempotent" | "isRetried">,
+    options: CallOptions & Pick<UnaryOptions<O>, "isIdempotent" | "isRetried" | "isAtLeader">,
     write: boolean,
   ): Promise<MessageShape<O>> {
     return callUnary(this.#endpoints, method, request, {

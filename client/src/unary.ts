@@ -24,6 +24,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly isIdempotent?: boolean;
   /** False if the caller retries by itself. */
   readonly isRetried?: boolean;
+  /** The caller has chosen the leader, and looks for the next one by itself if this one no longer leads. */
+  readonly isAtLeader?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   readonly pick: (nowMs: number) => Endpoint;
@@ -134,6 +136,8 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
       endpoints.observeError(error.facts);
       if (!options.write && error.reason === "not-ready") refusal = { endpoint, error };
       else if (error.reason !== "deadline-exceeded" || refusal?.endpoint !== endpoint) refusal = undefined;
+      const isRetried =
+        options.isRetried !== false && !(options.isAtLeader === true && error.reason === "not-leader");
       const decision = decideRetry({
         write: options.write,
         once: isRepeatable(options),
@@ -144,7 +148,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         attempts,
         elapsedMs: failedMs - beganMs,
         timeoutMs: options.timeoutMs,
-        remainingMs: options.isRetried === false ? 0 : deadlineMs - failedMs,
+        remainingMs: isRetried ? deadlineMs - failedMs : 0,
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;

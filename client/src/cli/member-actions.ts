@@ -4,12 +4,12 @@ import type { Client } from "../client.ts";
 import { RstoreError } from "../errors.ts";
 import {
   askIdentity,
+  atLeader,
   type ChangeOptions,
   changeConfiguration,
-  leaderPeerUrl,
   replaceMembers,
 } from "../membership-change.ts";
-import { type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
+import { type MembershipClient, type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
 import { admissionOf, findMember, type Newcomer } from "../membership-target.ts";
 import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
@@ -129,7 +129,7 @@ async function changeVoters(
   if (add.length > 0) await warnOfMissingLinks(context, changed);
 }
 
-function peerOptions({ options, peerTls }: CommandContext): PeerCallOptions {
+function peerOptions({ options, peerTls }: CommandContext): PeerCallOptions & { readonly timeoutMs: number } {
   return { timeoutMs: options.timeout, tls: peerTls };
 }
 
@@ -223,16 +223,13 @@ function memberFrom(list: MemberList, text: string): Member {
 export async function invite(context: CommandContext, ttlMs: number): Promise<void> {
   const token = randomBytes(16).toString("base64url");
   const digest = createHash("sha256").update(token).digest();
-  const isNeeded = await context.withClient(async (client) => {
-    const peerUrl = await leaderPeerUrl(client);
-    const options = peerOptions(context);
-    const { version } = await askIdentity(peerUrl, options);
-    if (version === "0.1.0") {
-      const message = `the leader at ${peerUrl} has version 0.1.0, which has no invitations: add the replica with \`rstore member add\``;
-      throw new CliError(exitCodes.error, message);
-    }
-    return withMembershipClient(peerUrl, (leader) => leader.invite(digest, ttlMs), options);
-  });
+  const send = async (leader: MembershipClient): Promise<boolean> => {
+    const { version, peerUrl } = await leader.identity();
+    if (version !== "0.1.0") return leader.invite(digest, ttlMs);
+    const message = `the leader at ${peerUrl} has version 0.1.0, which has no invitations: add the replica with \`rstore member add\``;
+    throw new CliError(exitCodes.error, message);
+  };
+  const isNeeded = await context.withClient((client) => atLeader(client, send, peerOptions(context)));
   if (!isNeeded)
     context.progress("note: other replicas may join without a token, until --join-access is invited");
   await context.print({ token }, () => token);
@@ -282,9 +279,7 @@ export async function moveLeader(context: CommandContext, text: string | undefin
     const { header } = list;
     const target = text === undefined ? 0n : memberFrom(list, text).id;
     if (target === header.leaderId) return { leaderId: target, term: header.term, list };
-    const peerUrl = await leaderPeerUrl(client);
-    const options = peerOptions(context);
-    const moved = await withMembershipClient(peerUrl, (leader) => leader.transferLeadership(target), options);
+    const moved = await atLeader(client, (leader) => leader.transferLeadership(target), peerOptions(context));
     return { ...moved, list };
   });
   const name = list.members.find(({ id }) => id === leaderId)?.name || idText(leaderId);

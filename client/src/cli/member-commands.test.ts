@@ -481,6 +481,21 @@ test.each(["NOT_LEADER", "SHUTTING_DOWN"] as const)(
   },
 );
 
+test.each([
+  ["member invite", "invite"],
+  ["move-leader", "transferLeadership"],
+] as const)("%s goes to the next leader if the leader changes meanwhile", async (command, method) => {
+  Object.assign(newcomer.hooks.membership!, { [method]: () => ({}) });
+  Object.assign(leader.hooks.membership!, {
+    getIdentity: () => identity({ clusterId: leader.clusterId }),
+    [method]: () => {
+      members[0] = voter(1n, "a", newcomer.url);
+      throw wireError(Reason.NOT_LEADER, Outcome.NOT_APPLIED);
+    },
+  });
+  expect((await rstore(...command.split(" "))).code).toBe(0);
+});
+
 test("a change that the leader refuses as unsafe ends with its reason", async () => {
   leader.hooks.membership!.changeMembership = () => {
     throw wireError(Reason.QUORUM_AT_RISK, Outcome.NOT_APPLIED);
