@@ -92,6 +92,8 @@ try {
     mkdirSync(folder);
     const urls = cluster.replicas.map(({ clientUrl }) => clientUrl).join();
     const create = spawn(process.execPath, [program, "--endpoints", urls, "backup", "create", folder]);
+    // A small backup ends by itself before the window does.
+    const closed = once(create, "close");
     // The start of the command costs as much as some seconds of the copy.
     await eventually("a backup that is under way", () =>
       readdirSync(folder).some((name) => statSync(join(folder, name)).size > WARM_BYTES),
@@ -99,12 +101,14 @@ try {
     const during = await rateOf();
     const isUnderWay = create.exitCode === null;
     create.kill("SIGTERM");
-    await once(create, "close");
+    await closed;
     const after = await rateOf();
     if (isUnderWay) ratios.push(during / ((rates.at(-1)! + after) / 2));
     rates.push(during, after);
   }
   const failures = (await writers.stop()).length;
+  if (ratios.length === 0)
+    console.error("no backup lasted a whole window, so there is no ratio: raise --mib");
   const median = ratios.sort((a, b) => a - b)[ratios.length >> 1];
   console.log({ putsPerSecond: rates.map(Math.round), ratios, median, failures });
 } finally {
