@@ -166,8 +166,13 @@ async function newcomerAt(
 ): Promise<Newcomer> {
   // A script with CRLF adds a carriage return, which would stay in the configuration.
   const peerUrl = flags.peerUrl.trim();
-  const identity = await atGivenPeer(askIdentity(peerUrl, peerOptions(context)));
-  const admission = admissionOf(identity, await client.listMembers());
+  const ask = () => atGivenPeer(askIdentity(peerUrl, peerOptions(context)));
+  const first = await ask();
+  const list = await client.listMembers();
+  // A blank replica with `--join` may have become a member since it answered.
+  const isOutdated = first.clusterId === 0n && list.members.some(({ id }) => id === first.memberId);
+  const identity = isOutdated ? await ask() : first;
+  const admission = admissionOf(identity, list);
   if (admission.type === "refused") {
     throw new CliError(exitCodes.notApplied, `${peerUrl} can't be added: ${admission.message}`);
   }

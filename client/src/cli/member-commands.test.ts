@@ -330,6 +330,15 @@ test("add refuses a blank replica that has the id of a voter, as one from the sa
   expect([code, stderr]).toEqual([4, expect.stringContaining("has the id of the voter twin")]);
 });
 
+test("add does not take a replica for a copy if it joins by itself while the command runs", async () => {
+  newcomer.hooks.membership!.getIdentity = () => {
+    newcomer.hooks.membership!.getIdentity = () => identity({ clusterId: leader.clusterId });
+    members.push(voter(4n, "d", newcomer.url));
+    return identity({});
+  };
+  expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
+});
+
 test("the leader is not removed if the other voters are far away and can't reach each other", async () => {
   for (const [at, other] of [
     [1, 3n],
