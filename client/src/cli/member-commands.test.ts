@@ -331,10 +331,10 @@ test("add refuses a blank replica that has the id of a voter, as one from the sa
 });
 
 test("add does not take a replica for a copy if it joins by itself while the command runs", async () => {
-  newcomer.hooks.membership!.getIdentity = () => {
-    newcomer.hooks.membership!.getIdentity = () => identity({ clusterId: leader.clusterId });
-    members.push(voter(4n, "d", newcomer.url));
-    return identity({});
+  const list = leader.hooks.cluster!.listMembers!;
+  leader.hooks.cluster!.listMembers = (request, context) => {
+    members[3] = voter(4n, "d", newcomer.url);
+    return list(request, context);
   };
   expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
 });
