@@ -40,7 +40,7 @@ export async function launch({ script, source, compiled, runsAnywhere = false })
   }
 }
 
-/** Node.js takes packages that this user may not read for missing, but another `npm ci` would not help. */
+/** Node.js reports unreadable packages as missing. The usual advice, to run `npm ci`, would not help then. */
 function endIfPackagesAreDenied(name) {
   const folder = fileURLToPath(new URL("../../node_modules", import.meta.url));
   try {

@@ -75,10 +75,10 @@ const silentMemberMs = 2_000;
 
 const silentMaxMs = 10_000;
 
-/** An address that refuses connections, or has no entry in the DNS, is known as such after this time. */
+/** The time for a first attempt. It is enough to learn that an address refuses connections, or has no entry in the DNS. */
 const refusalMs = 500;
 
-/** A silent replica may be down, or far away. People raise `--timeout` for the latter, so the wait grows with it. */
+/** How long to wait for a replica that does not answer. It may only be far away, so the time grows with `--timeout`. */
 export function silentMs({ options: { timeout } }: CommandContext): number {
   return Math.min(timeout, silentMaxMs, Math.max(silentMemberMs, Math.round(timeout / 4)));
 }
@@ -88,7 +88,7 @@ function isSilent({ error }: EndpointResult<unknown>): boolean {
 }
 
 /**
- * The status of a replica for a check that the command can do without. It waits less than the command's timeout, unless the
+ * Asks a replica for its status, for an optional check. The wait is shorter than the command's timeout, unless the
  * replica is known to run. The call has no user: the status needs none, and a login is valid in one cluster only.
  */
 export async function statusForCheck(
@@ -113,8 +113,8 @@ export async function eachStatus(
   /** An attempt of this length without an answer is the last one. No length is enough until a replica has answered. */
   let enoughMs = Number.POSITIVE_INFINITY;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    // Each attempt gets at least twice the time, because all replicas may be far away. It opens a new connection, so the
-    // second one gets the whole wait for a silent replica.
+    // Each attempt gets at least twice the time, because all replicas may be far away. An attempt can't continue the
+    // work of the one before, so the second one already gets all of `silentMs`.
     for (let attemptMs = silentMemberMs; ; attemptMs = Math.max(2 * attemptMs, silentMs(context))) {
       const askedMs = performance.now();
       const leftMs = Math.max(1, deadlineMs - askedMs);

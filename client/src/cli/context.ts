@@ -56,7 +56,7 @@ export class CommandContext {
   #password: Promise<string> | undefined;
   /** The contents of pipes by path. A pipe can be read only once. Regular files are read again, because they may be renewed. */
   readonly #piped = new Map<string, Buffer>();
-  /** The notices of silent replicas that were printed. Some commands ask the same replica again and again. */
+  /** The lines "no answer yet" that were printed. Each is printed once, although some commands ask a replica repeatedly. */
   readonly #silenceNotices = new Set<string>();
 
   constructor(io: CliIo, command: Command) {

@@ -5,7 +5,7 @@ import type { DataDirectory } from "../storage/types.ts";
  * with this image would then be the same member, and a host that is imaged again would return as a voter that has
  * forgotten its votes and its log (B1).
  *
- * Only for a replica that asks for its place. Others are added by somebody who has read their id before.
+ * Only replicas with `--join` do this. Other replicas must keep their id, because the operator or a script may have read it.
  */
 export async function withNewIdIfBlank(directory: DataDirectory): Promise<DataDirectory> {
   const { clusterId, memberId, incarnation } = directory.identity;

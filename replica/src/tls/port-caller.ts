@@ -27,7 +27,7 @@ export function callerFrom(certificate: X509Certificate): PortCaller | undefined
 
 export function isValidFor(certificate: X509Certificate, url: string): boolean {
   const host = hostOf(url);
-  // `checkHost` takes ".example" for any name in that domain.
+  // For `checkHost`, the host ".example" matches a certificate for any name in that domain.
   if (host === undefined || host.startsWith(".")) return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
   // TLS clients ignore the final dot of an absolute name, but `checkHost` does not.
