@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
 import type { CustomObject, KubeClient } from "../kube/kube-client.ts";
 import { isKubeError } from "../kube/kube-error.ts";
+import { refOf } from "./resource-ref.ts";
 
 /** Corrects the definition, with the chart of the operator's version. */
 export const upgradeDefinition =
@@ -19,10 +21,13 @@ export class HiddenFieldsError extends Error {
 /**
  * Rejects with a HiddenFieldsError if an older definition was installed over this store. The fields are still stored,
  * and come back with the right definition, unless something writes the resource before.
+ *
+ * Resolves to false if the right definition was installed after the resource was read. The resource must then be read
+ * again, or the hidden fields would count as lost.
  */
-export async function assertWholeSpec(client: KubeClient, resource: ReplicatedStore): Promise<void> {
+export async function isWholeSpec(client: KubeClient, resource: ReplicatedStore): Promise<boolean> {
   const fields = missingFields(resource, "spec");
-  if (fields.length === 0) return;
+  if (fields.length === 0) return true;
   // A dry run, in which only the names of the fields count.
   const probe = { ...resource, spec: objectWith(fields) } as unknown as CustomObject;
   try {
@@ -31,6 +36,9 @@ export async function assertWholeSpec(client: KubeClient, resource: ReplicatedSt
     if (!isKubeError(error, "unknown-field")) throw error;
     throw new HiddenFieldsError(fields.map((path) => ["spec", ...path].join(".")));
   }
+  const { namespace = "", name = "" } = resource.metadata;
+  const current = (await client.read(refOf(namespace, name))) as ReplicatedStore | undefined;
+  return isDeepStrictEqual(current?.spec, resource.spec);
 }
 
 type Path = readonly string[];

@@ -16,7 +16,7 @@ import type { StatusChange } from "../platform/status-change.ts";
 import { notObservedStatus } from "../status/not-observed.ts";
 import { statusFrom } from "../status/status.ts";
 import { keepFinalizer } from "./finalizer.ts";
-import { assertWholeSpec, HiddenFieldsError } from "./hidden-fields.ts";
+import { HiddenFieldsError, isWholeSpec } from "./hidden-fields.ts";
 import { logConditions } from "./log-conditions.ts";
 import { type Observed, observeStore } from "./observe-store.ts";
 import { reachedEvents } from "./reached-events.ts";
@@ -50,7 +50,7 @@ export class Reconciler {
       this.#memories.forget({ namespace, name });
       return undefined;
     }
-    await this.#assertWholeSpec(resource);
+    if (!(await this.#isWholeSpec(resource))) return 0;
     const store = await this.#orNotObserved(resource, () => storeFrom(resource, this.#parts.runAs));
     const ready = await keepFinalizer(client, store, resource);
     // The finalizer was written, and that event starts the next reconcile.
@@ -59,11 +59,11 @@ export class Reconciler {
   }
 
   /** Rejects, with an Event, while an older definition hides a part of the spec. Then nothing may be written. */
-  async #assertWholeSpec(resource: ReplicatedStore): Promise<void> {
+  async #isWholeSpec(resource: ReplicatedStore): Promise<boolean> {
     // What is left to do for a deleted store needs no hidden field.
-    if (resource.metadata.deletionTimestamp !== undefined) return;
+    if (resource.metadata.deletionTimestamp !== undefined) return true;
     try {
-      await assertWholeSpec(this.#parts.client, resource);
+      return await isWholeSpec(this.#parts.client, resource);
     } catch (error) {
       if (error instanceof HiddenFieldsError) {
         const [reason, note] = ["OldDefinition", error.message];

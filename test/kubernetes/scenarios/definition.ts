@@ -22,14 +22,22 @@ export async function keepsWhatOldDefinitionHides(world: World): Promise<void> {
     await site.write("before");
     const before = await statefulSetGeneration(world, site);
 
+    const definitionIsBack = Promise.withResolvers<"pass">();
     await withReleasedDefinition(world, site, async () => {
       await refuses(operator);
       const events = await world.admin.list<EventsV1Event>("events", site.namespace);
       expect(events.find(({ reason }) => reason === "OldDefinition")?.note).toMatch(/hides spec\.tls\./);
       await operator.kill();
       await refuses(await site.startOperator("anew"));
+      await holdDryRun(site, definitionIsBack.promise);
     });
     await eventually("the field to be back", async () => "tls" in (await site.read()).spec);
+    // The operator now has a copy without the field, and its dry run meets the right definition.
+    const { resourceVersion } = (await site.read()).metadata;
+    definitionIsBack.resolve("pass");
+    const isWritten = async () => (await site.read()).metadata.resourceVersion !== resourceVersion;
+    await eventually("the operator to write the status", isWritten, { timeoutMs: 2 * settleMs });
+    expect((await site.read()).status?.lostFields).toBeUndefined();
     expect(await statefulSetGeneration(world, site)).toBe(before);
     await site.apply({ ...spec, replicas: 3 });
     expect(await site.expectWhole(3)).toMatchObject({ clusterId });
@@ -84,6 +92,19 @@ async function withReleasedDefinition(
   } finally {
     await kubectl.apply(customResourceDefinition());
   }
+}
+
+/** Waits for the operator's next dry run, with which it tests the definition. That call is forwarded when `end` resolves. */
+async function holdDryRun(site: Site, end: Promise<"pass">): Promise<void> {
+  let isHeld = false;
+  site.audit.interference = {
+    before: ({ path }) => {
+      if (!path.includes("dryRun")) return "pass";
+      isHeld = true;
+      return end;
+    },
+  };
+  await eventually("a dry run of the operator", () => isHeld, { timeoutMs: settleMs });
 }
 
 async function statefulSetGeneration(
