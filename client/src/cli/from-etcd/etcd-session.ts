@@ -87,6 +87,8 @@ export class EtcdSession {
     }, pingEveryMs).unref();
     return new Promise((resolve, reject) => {
       session.once("connect", () => {
+        // The session may have ended since its socket connected. Its event "close" follows.
+        if (session.destroyed) return;
         this.#isHeard = true;
         session.setLocalWindowSize(2 * windowBytes);
         resolve(session);

@@ -37,7 +37,10 @@ export function openSession(url: URL, hosts: readonly string[], dial: DialSocket
     maxSessionMemory: SESSION_MEMORY_MAX_MIB,
     settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
   });
-  session.once("connect", () => session.setLocalWindowSize(SESSION_WINDOW_BYTES));
+  session.once("connect", () => {
+    // Node.js also reports a session that has ended since its socket connected. The call would throw then.
+    if (!session.destroyed) session.setLocalWindowSize(SESSION_WINDOW_BYTES);
+  });
   return { session, socket };
 }
 
