@@ -4,10 +4,10 @@ import net from "node:net";
 import { type ConnectRouter, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { FatalError } from "../../errors.ts";
 import { connect, linked, startMember, TestNetwork, testClock, until } from "../transport-harness.ts";
-import { answersAfterCancelled } from "./cancelled-calls-harness.ts";
+import { answersAfterCancelled, cutOffCalls } from "./cancelled-calls-harness.ts";
 import { createPeerServer } from "./peer-server.ts";
 
 const network = new TestNetwork();
@@ -78,6 +78,33 @@ describe("the peer port", () => {
   test("keeps a connection on which many calls were cancelled", async () => {
     const member = await network.member(1n, { services });
     expect(await answersAfterCancelled(member.server.port, 1800)).toBe(true);
+  });
+
+  // An exception in a listener would end the replica. Here it fails the run as an unhandled error.
+  test.each([
+    ["Stream", "application/connect+proto"],
+    ["FetchSnapshot", "application/connect+proto"],
+    ["Forward", "application/proto"],
+    ["Stream", "text/plain"],
+  ])("keeps working after calls of %s as %s that are cut off at once", async (method, type) => {
+    const member = await network.member(1n);
+    await cutOffCalls(member.server.port, `/rstore.peer.v1.PeerService/${method}`, type, Buffer.alloc(5));
+    await connect(await network.member(2n), member);
+  });
+
+  test("does not take the start of a request for the whole request", async () => {
+    const bootstrap = vi.fn(() => ({}));
+    const member = await network.member(1n, {
+      services: (router) => router.service(MembershipService, { bootstrap }),
+    });
+    const path = "/rstore.v1.MembershipService/Bootstrap";
+    await cutOffCalls(member.server.port, path, "application/proto", Buffer.alloc(0));
+    const transport = createConnectTransport({ baseUrl: member.url, httpVersion: "1.1" });
+    await createClient(MembershipService, transport).bootstrap({ clusterId: 5n });
+    expect(bootstrap).toHaveBeenCalledExactlyOnceWith(
+      expect.objectContaining({ clusterId: 5n }),
+      expect.anything(),
+    );
   });
 
   test("ends connections that send nothing, half a hello, or too large a length (C9)", async () => {

@@ -19,6 +19,7 @@ import { forwardMethod, snapshotMethod, streamMethod } from "../peer-methods.ts"
 import { PeerService } from "../peer-service.ts";
 import type { PeerHandler } from "../types.ts";
 import {
+  isOver,
   pingSession,
   SESSION_MEMORY_MAX_MIB,
   SESSION_WINDOW_BYTES,
@@ -196,12 +197,17 @@ class Http2PeerServer implements PeerServer {
     const caller = this.#callerOn(session.socket);
     const connection = connectionOf(session, caller);
     session.on("stream", (stream, headers, _flags, rawHeaders) => {
+      // The event "close" follows every error. An error without a listener would end the replica.
+      stream.on("error", () => {});
+      if (isOver(stream)) return void stream.destroy();
       if (this.#servePeer(stream, connection, headers)) return;
       calls += 1;
       stream.once("close", () => {
         calls -= 1;
       });
       const request = new http2.Http2ServerRequest(stream, headers, {}, rawHeaders);
+      // Node.js would end the request normally, and the part that has arrived would be taken for all of it.
+      request.once("aborted", () => request.destroy());
       this.#serve(request, new http2.Http2ServerResponse(stream), caller);
     });
     const unwatch = this.#peers.watch(

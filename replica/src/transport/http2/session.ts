@@ -75,6 +75,14 @@ export function leaveSession(connection: PeerSession, graceMs: number, clock: Tr
   session.close();
 }
 
+/**
+ * Whether a call has ended. A response to it would throw. Node.js also reports calls that have already ended, if it has
+ * read their start and their end at once.
+ */
+export function isOver(stream: http2.Http2Stream): boolean {
+  return stream.closed || stream.destroyed;
+}
+
 /** Reports the round trip of a ping, or `undefined` if the session ended first. */
 export function pingSession(
   session: http2.Http2Session | undefined,

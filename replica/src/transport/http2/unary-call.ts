@@ -15,7 +15,7 @@ import type {
   PeerMethod,
 } from "../network.types.ts";
 import { PeerError } from "../peer-error.ts";
-import { requestHeaders, UNARY_CONTENT_TYPE } from "./session.ts";
+import { isOver, requestHeaders, UNARY_CONTENT_TYPE } from "./session.ts";
 import { unreachable } from "./stream-channel.ts";
 
 /** Starts a unary call of the Connect protocol. Throws if the session accepts no more calls. */
@@ -64,10 +64,12 @@ export function acceptUnary<Request, Response>(
   method: PeerMethod<Request, Response>,
   accept: (channel: AcceptedChannel<Response>) => ChannelReader<Request>,
 ): void {
-  stream.on("error", () => {});
   const reader = accept(new AnsweringChannel(stream, connection, method.response));
   const request = new Body(stream, reader, (error) => reader.unreadable(error));
-  stream.once("end", () => request.deliver(method.request));
+  stream.once("end", () => {
+    // The request of a cancelled call also ends, and may be incomplete.
+    if (!isOver(stream)) request.deliver(method.request);
+  });
   stream.once("close", () => reader.closed(unreachable(undefined)));
 }
 
@@ -157,7 +159,7 @@ class AnsweringChannel<Out> extends UnaryChannel<Out> implements AcceptedChannel
 
   #respond(status: number, contentType: string, body: Uint8Array): void {
     const stream = this.#stream;
-    if (stream.destroyed || stream.headersSent) return;
+    if (isOver(stream) || stream.headersSent) return;
     stream.respond({ ":status": status, "content-type": contentType });
     stream.end(body);
   }
