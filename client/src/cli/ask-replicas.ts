@@ -70,21 +70,31 @@ export function throwIfCallerRefused(all: readonly EndpointResult<unknown>[]): v
   if (refused !== undefined && !isAccepted) throw refused.error;
 }
 
-/** How long a silent replica is waited for once another replica has answered. A slow first answer extends the wait. */
-const silentMemberMs = 2_000;
-
+const silentMinMs = 2_000;
 const silentMaxMs = 10_000;
 
-/** The time for a first attempt. It is enough to learn that an address refuses connections, or has no entry in the DNS. */
+/** Enough time to learn that an address refuses connections, or has no entry in the DNS. */
 const refusalMs = 500;
+
+/** How much longer than the fastest replica another one may take. */
+const laterMs = 1_000;
 
 /** How long to wait for a replica that does not answer. It may only be far away, so the time grows with `--timeout`. */
 export function silentMs({ options: { timeout } }: CommandContext): number {
-  return Math.min(timeout, silentMaxMs, Math.max(silentMemberMs, Math.round(timeout / 4)));
+  return Math.min(timeout, silentMaxMs, Math.max(silentMinMs, Math.round(timeout / 4)));
 }
 
-function isSilent({ error }: EndpointResult<unknown>): boolean {
-  return error?.reason === "deadline-exceeded";
+/**
+ * Gives a silent replica `waitMs`, and one that is down only `firstMs`. A single long attempt would not do, because the
+ * client repeats a refused connection until its time is over.
+ */
+async function askAgainIfSilent<T>(
+  ask: (timeoutMs: number) => Promise<EndpointResult<T>>,
+  firstMs: number,
+  waitMs: number,
+): Promise<EndpointResult<T>> {
+  const first = await ask(Math.min(firstMs, waitMs));
+  return first.error?.reason === "deadline-exceeded" && waitMs > firstMs ? ask(waitMs) : first;
 }
 
 /**
@@ -96,41 +106,47 @@ export async function statusForCheck(
   endpoint: string,
   { isRunning = false } = {},
 ): Promise<ReplicaStatus | undefined> {
-  const { timeout } = context.options;
-  const first = await askWithoutUser(context, endpoint, Math.min(refusalMs, timeout));
-  const waitMs = isRunning ? Math.min(timeout, silentMaxMs) : silentMs(context);
-  return (isSilent(first) ? await askWithoutUser(context, endpoint, waitMs) : first).result;
+  const waitMs = isRunning ? Math.min(context.options.timeout, silentMaxMs) : silentMs(context);
+  const ask = (timeoutMs: number) => askWithoutUser(context, endpoint, timeoutMs);
+  return (await askAgainIfSilent(ask, refusalMs, waitMs)).result;
 }
 
-/** The status of several replicas. An unreachable replica does not delay the others. */
+/**
+ * The status of several replicas. Each gets `silentMs`. The wait is doubled and repeated until the command's timeout, as
+ * long as no replica has answered clearly faster: all of them may be far away, or about to start.
+ */
 export async function eachStatus(
   context: CommandContext,
   endpoints: readonly string[],
 ): Promise<EndpointResult<ReplicaStatus>[]> {
   const { timeout } = context.options;
   const beganMs = performance.now();
-  const deadlineMs = beganMs + timeout;
-  /** An attempt of this length without an answer is the last one. No length is enough until a replica has answered. */
-  let enoughMs = Number.POSITIVE_INFINITY;
+  let fastestMs = Number.POSITIVE_INFINITY;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    // Each attempt gets at least twice the time, because all replicas may be far away. An attempt can't continue the
-    // work of the one before, so the second one already gets all of `silentMs`.
-    for (let attemptMs = silentMemberMs; ; attemptMs = Math.max(2 * attemptMs, silentMs(context))) {
+    let isTimeOver = false;
+    const ask = async (attemptMs: number): Promise<EndpointResult<ReplicaStatus>> => {
       const askedMs = performance.now();
-      const leftMs = Math.max(1, deadlineMs - askedMs);
-      const timeoutMs = Math.min(leftMs, attemptMs);
-      const asked = await askStatus(context, endpoint, timeoutMs);
+      const leftMs = Math.max(1, beganMs + timeout - askedMs);
+      isTimeOver = leftMs <= attemptMs;
+      const asked = await askStatus(context, endpoint, Math.min(leftMs, attemptMs));
       // An answer without a user has waited for the login first, so its time says nothing about the distance.
       const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
-      if (asked.result !== undefined) enoughMs = Math.min(enoughMs, tookMs + silentMemberMs / 2);
-      const isOver = timeoutMs === leftMs || exitCodeFrom(asked.error) !== exitCodes.unavailable;
-      const waitedMs = Math.round(performance.now() - beganMs);
-      const mayBeFar = isSilent(asked) && timeoutMs < silentMs(context) && waitedMs < silentMs(context);
-      if ((timeoutMs < enoughMs || mayBeFar) && !isOver) continue;
-      if (!(asked.error instanceof RstoreError)) return asked;
-      const time = timeoutMs === leftMs ? timeoutText(timeout) : `within ${waitedMs} ms`;
-      return { ...asked, error: withWholeTime(asked.error, time) };
+      if (asked.result !== undefined) fastestMs = Math.min(fastestMs, tookMs);
+      return asked;
+    };
+    let waitMs = silentMs(context);
+    let asked = await askAgainIfSilent(ask, silentMinMs, waitMs);
+    while (
+      exitCodeFrom(asked.error) === exitCodes.unavailable &&
+      !isTimeOver &&
+      waitMs < fastestMs + laterMs
+    ) {
+      waitMs *= 2;
+      asked = await ask(waitMs);
     }
+    if (asked.error === undefined) return asked;
+    const time = isTimeOver ? timeoutText(timeout) : `within ${Math.round(performance.now() - beganMs)} ms`;
+    return { ...asked, error: withWholeTime(asked.error, time) };
   };
   return Promise.all(endpoints.map(one));
 }
@@ -191,7 +207,7 @@ function clustersText(members: readonly ReplicaStatus[]): string | undefined {
     : undefined;
 }
 
-/** Two endpoints with one id may be addresses of the same replica. With different names they are not. */
+/** Finds two replicas with the same member id. Their names must differ, because one replica may have several addresses. */
 function copiesText(members: readonly ReplicaStatus[]): string | undefined {
   for (const { header, name } of members) {
     const copy = members.find((other) => other.header.memberId === header.memberId && other.name !== name);
