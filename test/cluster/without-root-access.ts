@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 
-/** Permissions apply to root only without these capabilities. Other users don't have them, and may not drop them. */
+/** Drops the two capabilities by which root ignores file permissions. Only root may drop them. */
 const dropping = "--bounding-set=-dac_override,-dac_read_search";
 
-/** The start of a command line that makes file permissions apply to the command, even if the tests run as root. */
+/** Put these arguments before a command, so that it obeys file permissions even as root. Empty for other users. */
 export const withoutRootAccess: readonly string[] =
   spawnSync("setpriv", [dropping, "true"]).status === 0 ? ["setpriv", dropping] : [];

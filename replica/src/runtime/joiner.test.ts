@@ -101,7 +101,7 @@ test.each([
   expect(await reportedBy(kinds, { clusterId })).toEqual([other]);
 });
 
-test("a lone voter does not take another address of its own for a copy", async () => {
+test("a lone voter reports no copy if its --join leads to itself", async () => {
   const itself = { clusterId: 1n, memberId: identity.memberId, peerUrl: identity.peerUrl };
   expect(await reportedBy(["voter"], itself)).toEqual([undefined]);
 });

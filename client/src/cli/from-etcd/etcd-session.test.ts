@@ -1,6 +1,7 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import dns from "node:dns";
 import { once } from "node:events";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { Code } from "@connectrpc/connect";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EtcdSession } from "./etcd-session.ts";
@@ -43,6 +44,18 @@ test("a TLS handshake that hangs fails with an error that is retried", async () 
   const failed = session.request("POST", "/", {}, {}).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(20_000);
   expect(await failed).toMatchObject({ code: Code.Unavailable });
+});
+
+test("a session that is closed at the moment at which it connects fails its request", async () => {
+  const session = await silentSession("http");
+  const onSocket = (message: unknown): void => {
+    // After the listener that Node.js adds for the session.
+    const { socket } = message as { readonly socket: Socket };
+    queueMicrotask(() => socket.once("connect", () => session.close()));
+  };
+  subscribe("net.client.socket", onSocket);
+  onTestFinished(() => void unsubscribe("net.client.socket", onSocket));
+  await expect(session.request("POST", "/", {}, {})).rejects.toMatchObject({ code: Code.Canceled });
 });
 
 describe("a connect that hangs, as behind a firewall that drops packets,", () => {

@@ -60,7 +60,7 @@ export class LeaseCopies {
     return this.#copies.has(id) || this.#ended.has(id);
   }
 
-  /** How many of these leases are no longer renewed, because their originals have ended. Exact after `renewAll`. */
+  /** Counts those of the leases that have ended in etcd. Call `renewAll` first, which asks etcd about each. */
   countEnded(ids: ReadonlySet<bigint>): number {
     return this.#isSameStore ? 0 : [...ids].filter((id) => !this.#copies.has(id)).length;
   }
