@@ -216,6 +216,18 @@ describe("an import", () => {
       ),
     ],
     [
+      "of several calls of etcdctl, one of which found no keys",
+      Buffer.from(
+        '{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}]}\n{"header":{}}\n{"header":{},"kvs":[{"key":"Yg==","value":"Mg=="}]}',
+      ),
+    ],
+    [
+      "of single keys of etcd that name their encodings",
+      Buffer.from(
+        '{"key":"YQ==","mod_revision":2,"value":"MQ==","keyEncoding":"base64","encoding":"base64"}\n{"key":"b","mod_revision":3,"value":"2","encoding":"utf8"}',
+      ),
+    ],
+    [
       "of Consul, which encodes values as base64 without saying so",
       Buffer.from('{"key":"a","flags":0,"value":"MQ=="}\n{"key":"b","flags":42,"value":"Mg=="}'),
     ],
@@ -243,6 +255,8 @@ describe("an import", () => {
     ["hello", "line 2: is not JSON"],
     ["7", "line 2: is not a JSON object"],
     ["[", "line 2: begins a list"],
+    ["{", "line 2: begins an object of several lines"],
+    ['{"key":"YQ==","mod_revision":2,"value":"MQ=="}', "line 2: is a single key of etcd"],
     ['{"key":"a"}', 'line 2: has no "value"'],
     ['{"key":"a","value":7}', 'line 2: has a "value" that is not a string'],
     ['{"key":"a","value":"?","encoding":"base64"}', 'line 2: has a "value" that is not base64'],

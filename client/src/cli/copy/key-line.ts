@@ -41,6 +41,7 @@ export type ExportLine =
  */
 export function parseExportLine(text: string): ExportLine | string {
   if (text.startsWith("[")) return "begins a list: put each key in a line of its own, as `jq -c '.[]'` does";
+  if (text.trim() === "{") return "begins an object of several lines: put it in one line, as `jq -c .` does";
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -51,6 +52,12 @@ export function parseExportLine(text: string): ExportLine | string {
   if (isObject(value.export)) return headFrom(value.export);
   if (isObject(value.end)) return { type: "end" };
   if (value.key === undefined && Array.isArray(value.kvs)) return etcdKeys(value.kvs);
+  // etcdctl prints only the header if it finds no keys.
+  if (isObject(value.header) && Object.keys(value).length === 1) return etcdKeys([]);
+  // `jq '.kvs[]'` leaves base64, unless a further filter decodes it. The text does not show which.
+  if (value.mod_revision !== undefined && value.encoding === undefined) {
+    return 'is a single key of etcd, which may be base64: import the whole output of etcdctl, with its "kvs". If you have decoded the keys, keep only "key" and "value"';
+  }
   // Only Consul's keys have flags. It encodes their values as base64 without saying so.
   const key = keyFrom(value.flags === undefined ? value : { ...value, encoding: "base64" });
   return typeof key === "string" ? key : { type: "keys", keys: [key] };
