@@ -1,3 +1,4 @@
+import dns from "node:dns";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
@@ -5,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { openS3Target } from "./s3-target.ts";
 
 it("takes new keys and a new authority of the server as soon as their files are replaced", async () => {
@@ -42,4 +43,37 @@ it("takes new keys and a new authority of the server as soon as their files are 
   server.closeAllConnections();
   expect(await target.list()).toEqual([]);
   expect(callers).toEqual(["old", "new"]);
+});
+
+it("names a server without the final dot of its host, which servers in Go refuse (RFC 6066 §3)", async () => {
+  const authority = await createTestAuthority();
+  const lookup = vi.spyOn(dns, "lookup").mockImplementation((...args: unknown[]) => {
+    process.nextTick(args.at(-1) as () => void, null, [{ address: "127.0.0.1", family: 4 }]);
+  });
+  const names: string[] = [];
+  const SNICallback = (name: string, done: (error: null) => void): void => {
+    names.push(name);
+    done(null);
+  };
+  const issued = await authority.issue("s3", { hosts: ["s3.example"] });
+  const server = createServer({ ...issued, SNICallback }, (_, response) => {
+    response.end("<ListBucketResult></ListBucketResult>");
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    lookup.mockRestore();
+    server.close();
+    server.closeAllConnections();
+    authority.close();
+  });
+  await once(server, "listening");
+
+  const env = {
+    AWS_ENDPOINT_URL_S3: `https://s3.example.:${(server.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: "key",
+    AWS_SECRET_ACCESS_KEY: "secret",
+  };
+  const list = (more = {}) => openS3Target("s3://bucket", { ...env, ...more }, {}).list();
+  expect(await list({ AWS_CA_BUNDLE: authority.caFile })).toEqual([]);
+  await expect(list()).rejects.toThrow("not from a trusted authority");
+  expect([lookup.mock.lastCall?.[0], ...new Set(names)]).toEqual(["s3.example.", "s3.example"]);
 });

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { Agent } from "node:https";
 import { join } from "node:path";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
+import { serverNameOf } from "@rstore/proto/http2/server-name";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
@@ -60,7 +61,7 @@ function configFrom(
   const region =
     read("AWS_REGION") ?? read("AWS_DEFAULT_REGION") ?? (endpoint === undefined ? undefined : "us-east-1");
   const readKeys = () => keysFrom((name) => readSecret(secretFolder, name) ?? read(name));
-  const bundle = read("AWS_CA_BUNDLE");
+  const httpsAgent = agentFor(endpoint, read("AWS_CA_BUNDLE"));
   return {
     maxAttempts: ATTEMPTS_MAX,
     followRegionRedirects: true,
@@ -76,7 +77,7 @@ function configFrom(
     requestHandler: {
       connectionTimeout: CONNECT_MAX_MS,
       socketTimeout,
-      ...(bundle !== undefined && { httpsAgent: new BundleAgent(bundle) }),
+      ...(httpsAgent !== undefined && { httpsAgent }),
     },
   };
 }
@@ -98,8 +99,21 @@ function readSecret(folder: string | undefined, name: string): string | undefine
   }
 }
 
+/** Undefined if the SDK's own agent is sufficient. */
+function agentFor(endpoint: string | undefined, bundle: string | undefined): Agent | undefined {
+  if (bundle !== undefined) return new BundleAgent(bundle);
+  return endpoint !== undefined && new URL(endpoint).hostname.endsWith(".") ? new NamingAgent() : undefined;
+}
+
+/** Names the server without the final dot of its host. */
+class NamingAgent extends Agent {
+  override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
+    return super.createConnection({ ...options, servername: serverNameOf(options.host ?? "") }, callback);
+  }
+}
+
 /** Reads the authority of the server for each connection, since its file may be replaced. */
-class BundleAgent extends Agent {
+class BundleAgent extends NamingAgent {
   readonly #path: string;
   #authority: Buffer;
 
