@@ -24,5 +24,6 @@ export function s3Problem(error: unknown): string {
     if (status !== undefined && status >= 500) return `the server failed or is overloaded (${status})`;
     return status === undefined ? name : `${name} (${status})`;
   }
-  return name === "Error" || name === "AggregateError" ? reason : `${reason} (${name})`;
+  // The SDK also names a reset connection and a broken pipe "TimeoutError".
+  return ["Error", "AggregateError", "TimeoutError"].includes(name) ? reason : `${reason} (${name})`;
 }

@@ -276,6 +276,11 @@ describe("backups in S3", () => {
     expect(s3Problem(refused)).toContain(expected);
   });
 
+  it("don't call a reset connection a timeout, although the SDK does", () => {
+    const reset = Object.assign(new Error("read ECONNRESET"), { name: "TimeoutError", code: "ECONNRESET" });
+    expect(s3Problem(reset)).toBe("read ECONNRESET");
+  });
+
   it("say why a server whose name has several addresses can't be reached", () => {
     const refused = ["::1", "127.0.0.1"].map((host) => new Error(`connect ECONNREFUSED ${host}:7070`));
     expect(s3Problem(new AggregateError(refused, ""))).toBe(
