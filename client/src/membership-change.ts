@@ -54,7 +54,7 @@ async function leaderPeerUrl(client: Client): Promise<string> {
   return leader.peerUrl;
 }
 
-/** Calls the peer port of the leader. If another member has become the leader meanwhile, the call is repeated there. */
+/** Calls the peer port of the leader. Waits for an election to end, and repeats the call if the leader changes meanwhile. */
 export async function atLeader<T>(
   client: Client,
   call: (leader: MembershipClient) => Promise<T>,
@@ -65,8 +65,8 @@ export async function atLeader<T>(
     try {
       return await withMembershipClient(await leaderPeerUrl(client), call, options);
     } catch (error) {
-      const hasMoved = error instanceof RstoreError && error.reason === "not-leader";
-      if (!hasMoved || performance.now() >= deadlineMs) throw error;
+      const isChanging = error instanceof RstoreError && ["not-leader", "no-leader"].includes(error.reason);
+      if (!isChanging || performance.now() >= deadlineMs) throw error;
     }
     await pause(pollIntervalMs, undefined);
   }

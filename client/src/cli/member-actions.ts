@@ -283,7 +283,8 @@ export async function moveLeader(context: CommandContext, text: string | undefin
     const list = await client.listMembers();
     const { header } = list;
     const target = text === undefined ? 0n : memberFrom(list, text).id;
-    if (target === header.leaderId) return { leaderId: target, term: header.term, list };
+    // 0n means "any voter" as a target, and "none" as the leader.
+    if (target !== 0n && target === header.leaderId) return { leaderId: target, term: header.term, list };
     const moved = await atLeader(client, (leader) => leader.transferLeadership(target), peerOptions(context));
     return { ...moved, list };
   });

@@ -505,6 +505,28 @@ test.each([
   expect((await rstore(...command.split(" "))).code).toBe(0);
 });
 
+test.each([
+  ["member invite", /^[\w-]{22}\n$/],
+  ["move-leader c", /^c leads in term 9\n$/],
+  ["move-leader", /^b leads in term 9\n$/],
+])("%s waits for the end of an election", async (command, output) => {
+  Object.assign(leader.hooks.membership!, {
+    getIdentity: () => identity({ clusterId: leader.clusterId }),
+    invite: () => ({}),
+  });
+  // A member answers a confirmed read even if it has lost its leader since the confirmation.
+  const list = { members, configurationIndex: index, committed: true };
+  let listsWithoutLeader = 2;
+  leader.hooks.cluster!.listMembers = () => ({
+    ...list,
+    header: { ...leader.header(), leaderId: listsWithoutLeader-- > 0 ? 0n : 1n },
+  });
+  expect(await rstore(...command.split(" "))).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(output),
+  });
+});
+
 test("a change that the leader refuses as unsafe ends with its reason", async () => {
   leader.hooks.membership!.changeMembership = () => {
     throw wireError(Reason.QUORUM_AT_RISK, Outcome.NOT_APPLIED);
