@@ -37,7 +37,7 @@ export interface Scenario {
   readonly drift?: readonly string[];
 }
 
-/** `says`: `member a`, `full a`, `no-room a`, `stalled a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `foreign x`, `silent 30`, `damaged`. */
+/** `says`: `member a`, `full a`, `no-room a`, `stalled a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `foreign x`, `silent 30`, `damaged`. */
 export interface SlotScenario {
   readonly says?: string;
   /** The voters to which the member has no connection. */
@@ -274,6 +274,10 @@ function reportFrom(text: string, nowSeconds: number): Report {
       return { ...member, isDiskStalled: true };
     case "stalled-leaderless":
       return { ...member, isDiskStalled: true, leaderless: true };
+    case "lost-directory":
+      return { ...member, directory: "lost" };
+    case "denied-directory":
+      return { ...member, directory: "denied" };
     case "foreign":
       return { ...member, clusterId: "c2" };
     default:

@@ -93,6 +93,16 @@ describe("the report of a replica", () => {
   });
 
   it.each([
+    ["/data was deleted, unmounted or replaced, and what the replica writes may be lost", "lost"],
+    ["the replica may no longer write to /data/log, so it may end at any time", "denied"],
+    ["no leader is known", undefined],
+  ])("tells the state of the data directory from the problem: %s", async (problem, directory) => {
+    const address = await serve({ identity: () => stamped, status: () => ({ header, problems: [problem] }) });
+    const { answer } = await observeReplica(address, asNamed);
+    expect(answer?.kind === "member" ? answer.directory : "no member").toBe(directory);
+  });
+
+  it.each([
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],
     [

@@ -61,7 +61,12 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const answer = { kind: "member", memberId, clusterId, incarnation, leaderless, refused } as const;
   const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
   const links = disconnectedVoters.length > 0 && { disconnectedVoters };
-  const disk = { ...(full && { full }), ...(isDiskStalled(status) && { isDiskStalled: true }) };
+  const directory = directoryProblemOf(status);
+  const disk = {
+    ...(full && { full }),
+    ...(isDiskStalled(status) && { isDiskStalled: true }),
+    ...(directory && { directory }),
+  };
   return { answer: { ...answer, ...disk, ...(logEnd && { logEnd }), ...links }, status };
 }
 
@@ -84,7 +89,16 @@ function fullnessOf(status: StatusResponse | undefined): "quota" | "disk" | unde
 
 /** A stalled disk is reported as a problem, too. */
 function isDiskStalled(status: StatusResponse | undefined): boolean {
-  return status?.problems.some((problem) => problem.includes("has not completed a write")) === true;
+  return hasProblem(status, "has not completed a write");
+}
+
+function directoryProblemOf(status: StatusResponse | undefined): "lost" | "denied" | undefined {
+  if (hasProblem(status, "was deleted, unmounted or replaced")) return "lost";
+  return hasProblem(status, "may no longer write to") ? "denied" : undefined;
+}
+
+function hasProblem(status: StatusResponse | undefined, text: string): boolean {
+  return status?.problems.some((problem) => problem.includes(text)) === true;
 }
 
 /**

@@ -165,6 +165,8 @@ export type Report =
       readonly full?: "quota" | "disk";
       /** The write that is in progress has taken more than 1.5 election timeouts. */
       readonly isDiskStalled?: boolean;
+      /** The data directory is gone, or the replica may not write to it. It serves with its open files until it needs a new one. */
+      readonly directory?: "lost" | "denied";
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */

@@ -43,6 +43,7 @@ import { findStalledDisks } from "./stalled-disks.ts";
 import type { Step } from "./step.ts";
 import { explainTwoClusters } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
+import { findUnusableDirectories } from "./unusable-directories.ts";
 import { clusterIdsOf, type View, viewFromInput } from "./view.ts";
 
 export interface Plan {
@@ -65,6 +66,7 @@ export function plan(input: PlanInput): Plan {
   const standing = input.deleting
     ? []
     : [
+        ...findUnusableDirectories(view),
         ...findFullStore(view),
         ...findStalledDisks(view),
         ...findUnreportedNodes(view),

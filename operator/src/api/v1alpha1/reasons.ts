@@ -281,6 +281,17 @@ const degraded = {
       "A write to the disk has taken more than 1.5 election timeouts on the leader, on so many voters that the others are no majority, or on any voter while there is no leader. Writes are slow, or time out and may still be applied. The status shows one moment, so this reason can come and go, and an idle store does not show it.",
     action: "See [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
   },
+  DirectoryLost: {
+    meaning:
+      "The data directory of a running member was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",
+    action:
+      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`. Then [replace the members](../guide/running.md#replace-a-member), one at a time.",
+  },
+  DirectoryNotWritable: {
+    meaning:
+      "The owner or the permissions of a data directory have changed under a running member. It serves with its open files, ends when it needs a new one, and may not start again.",
+    action: "See [RstoreDirectoryNotWritable](../runbooks/replicas.md#rstoredirectorynotwritable).",
+  },
   TwoBudgets: {
     meaning:
       "Another PodDisruptionBudget selects the store's pods. Kubernetes evicts no pod that has two (error 500), so drains and rolling changes wait for ever.",

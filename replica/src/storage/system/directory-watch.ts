@@ -43,6 +43,7 @@ export class DirectoryWatch {
     return this.#denied === undefined;
   }
 
+  /** The operator recognizes these texts. */
   problems(): readonly string[] {
     if (!this.#isInPlace) {
       return [
