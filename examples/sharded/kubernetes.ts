@@ -28,7 +28,8 @@ export async function ownCluster(): Promise<Cluster> {
 export async function followLabel(map: ShardMap, cluster: Cluster, label: string): Promise<never> {
   for (;;) {
     await adoptStores(map, cluster, label).catch((error: unknown) => {
-      console.error(`the ReplicatedStores can't be listed: ${error}`);
+      // `fetch` only says that it failed. The reason, such as an unknown authority, is in the cause.
+      console.error(`the ReplicatedStores can't be listed: ${(error as Error).cause ?? error}`);
     });
     await pause(intervalMs);
   }

@@ -16,7 +16,7 @@ const deletesAtOnce = 100;
 export class Mover {
   readonly #map: ShardMap;
   readonly #stores: Stores;
-  /** Why shards could not be moved in the last round. */
+  /** Why shards could not be moved in the last round, or else in the current one. */
   problem: string | undefined;
 
   constructor(map: ShardMap, stores: Stores) {
@@ -39,7 +39,11 @@ export class Mover {
     const waiting = [...shards].sort(() => Math.random() - 0.5).values();
     const work = async () => {
       for (const shard of waiting) {
-        await this.#settle(shard).catch((error: unknown) => failures.push(error));
+        await this.#settle(shard).catch((error: unknown) => {
+          failures.push(error);
+          // A round with a store that does not answer takes minutes, so its end is too late to report that.
+          this.problem ??= `shard ${shard} was not moved: ${error}`;
+        });
       }
     };
     await Promise.all(Array.from({ length: movesAtOnce }, work));

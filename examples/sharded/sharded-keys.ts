@@ -7,7 +7,7 @@ import {
   type TxnOperationResult,
   type TxnPut,
 } from "@rstore/client";
-import type { ShardMap } from "./shard-map.ts";
+import type { Place, ShardMap } from "./shard-map.ts";
 import { shardOf } from "./shards.ts";
 import { hasState, type Stores } from "./stores.ts";
 
@@ -35,7 +35,7 @@ export class ShardedKeys {
     for (;;) {
       const place = this.#map.place(shard);
       const leftMs = deadlineMs - performance.now();
-      if (leftMs <= 0) throw new RstoreError("unavailable", whyUnavailable(shard, place?.store));
+      if (leftMs <= 0) throw new RstoreError("unavailable", whyUnavailable(shard, place));
       if (place !== undefined) {
         // If the map is outdated, the store has the shard in another state, and does nothing.
         const compares = [hasState(shard, "open", place.epoch)];
@@ -49,7 +49,9 @@ export class ShardedKeys {
   }
 }
 
-function whyUnavailable(shard: string, store: string | undefined): string {
-  if (store === undefined) return "there is no store for this key yet: see GET /status";
-  return `the key waits for the move of shard ${shard} to ${store}: see GET /status`;
+function whyUnavailable(shard: string, place: Place | undefined): string {
+  if (place === undefined) return "there is no store for this key yet: see GET /status";
+  const { store, from } = place;
+  if (from !== undefined) return `the key waits for the move of shard ${shard} to ${store}: see GET /status`;
+  return `the map has shard ${shard} in ${store}, which does not serve it: if the store has lost its data, restore it, or take it off the list to give its keys up`;
 }

@@ -6,6 +6,8 @@ import { adoptStores } from "../../examples/sharded/kubernetes.ts";
 import type {} from "../../examples/sharded/main.ts";
 import { Mover } from "../../examples/sharded/mover.ts";
 import { ShardMap } from "../../examples/sharded/shard-map.ts";
+import { ShardedKeys } from "../../examples/sharded/sharded-keys.ts";
+import { shardOf } from "../../examples/sharded/shards.ts";
 import { Stores } from "../../examples/sharded/stores.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -162,6 +164,29 @@ describe("examples/sharded", () => {
     for (const mover of [fast, slow, ofAnotherMap]) await mover.settleAll();
     expect(slow.problem ?? "").not.toContain("refuses shards");
     expect(ofAnotherMap.problem).toContain("refuses shards");
+  });
+
+  it("reports a store that does not answer before it has tried all shards", async () => {
+    const keys = store().client().prefix("silent/");
+    await keys.put("stores", "http://silent");
+    let calls = 0;
+    const silent = {
+      transact: () => (calls++ === 0 ? Promise.reject(new Error("no answer")) : new Promise(() => {})),
+    };
+    const mover = new Mover(await ShardMap.open(keys), { at: () => silent } as unknown as Stores);
+    void mover.settleAll();
+    await expect.poll(() => mover.problem).toContain("no answer");
+  });
+
+  it("does not blame a move if a store has lost its shards", async () => {
+    const key = Buffer.from("name");
+    const keys = store().client().prefix("emptied/");
+    await keys.putJson(`shards/${shardOf(key)}`, { store: "http://empty", epoch: 1 });
+    const empty = { txn: async () => ({ succeeded: false }) };
+    const sharded = new ShardedKeys(await ShardMap.open(keys), { at: () => empty } as unknown as Stores);
+    await expect(sharded.run(key, (stored) => ({ type: "get", key: stored }))).rejects.toThrow(
+      "has lost its data",
+    );
   });
 
   it("follows the ReplicatedStores with a label, but not into an empty list", async () => {
