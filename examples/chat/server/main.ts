@@ -36,6 +36,8 @@ const handleCall = connectNodeAdapter({
 });
 
 const handle: RequestListener = (request, response) => {
+  // The Connect adapter may remove its listener before the error of a disconnect, which would end the process.
+  request.on("error", () => {});
   // When a server fails, its pages call the others. Any page may, because a browser sends no token by itself.
   response.setHeader("access-control-allow-origin", "*");
   response.setHeader("access-control-allow-headers", ["authorization", ...cors.allowedHeaders].join());

@@ -1,7 +1,9 @@
+import { request } from "node:http";
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { afterEach, beforeEach, describe, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { abandonPipelined } from "../transport/http2/cancelled-calls-harness.ts";
 import { failureOf, type Harness, startHarness, until } from "./rpc-harness.ts";
 
 let harness: Harness;
@@ -72,4 +74,51 @@ describe.each([
     counted(0.75 * timeoutMs, "deadline_exceeded"));
 
   it("is counted as canceled if it had time left", () => counted(0.25 * timeoutMs, "canceled"));
+});
+
+describe.each([
+  ["PUT", "/key/a", "application/json"],
+  ["POST", "/rstore.v1.KvService/Put", "application/json"],
+  ["POST", "/rstore.v1.KvService/Put", "application/grpc-web"],
+  ["POST", "/rstore.v1.LeaseService/Grant", "application/proto"],
+])("%s %s as %s, whose caller disconnects in the middle of the body,", (method, path, type) => {
+  const hasArrived = () =>
+    until(
+      async () => (await harness.scrape()).includes("rstore_rpc_inflight_bytes 1\n"),
+      "a part of the body",
+    );
+
+  // Other codes count as failures of the store, and raise an alert.
+  async function expectCanceled(): Promise<void> {
+    const counted = async () =>
+      /^rstore_rpc_requests_total.*code="(\w+)"\} 1$/m.exec(await harness.scrape())?.[1];
+    await until(async () => (await counted()) !== undefined, "a counted call");
+    expect(await counted()).toBe("canceled");
+    expect(harness.api.calls).toEqual([]);
+  }
+
+  it("is counted as canceled over HTTP/1.1", async () => {
+    const call = request(`${harness.baseUrl}${path}`, { method, headers: { "content-type": type } });
+    call.on("error", () => {}).write("\0");
+    await hasArrived();
+    call.destroy();
+    await expectCanceled();
+  });
+
+  it("is counted as canceled over HTTP/2", async () => {
+    const caller = new AbortController();
+    const headers = { ":method": method, ":path": path, "content-type": type };
+    const call = harness.session().request(headers, { signal: caller.signal });
+    call.on("error", () => {}).write("\0");
+    await hasArrived();
+    caller.abort();
+    await expectCanceled();
+  });
+});
+
+// An error without a listener would end the replica. Here it fails the run as an unhandled error.
+it("keeps serving after a caller has sent several requests at once and disconnected", async () => {
+  await abandonPipelined(harness.port, "/rstore.v1.KvService/Get");
+  await connectionIsClosed();
+  expect((await fetch(`${harness.baseUrl}/status`)).status).toBe(200);
 });

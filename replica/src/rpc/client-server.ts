@@ -298,6 +298,8 @@ class Server {
       maxHeaderSize: maxHeaderBytes,
     });
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
+      // The Connect adapter may remove its listener before the error of a disconnect, which would end the replica.
+      request.on("error", () => {});
       if (this.#closing) response.shouldKeepAlive = false;
       response.once("close", () => {
         if (this.#closing) this.#http1.closeIdleConnections();

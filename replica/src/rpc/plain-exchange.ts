@@ -99,6 +99,7 @@ async function run(
   try {
     return { answer: await method.run(plain), code: "ok" };
   } catch (refusal) {
+    if (refusal instanceof CallerLeft) return { answer: { status: 499, body: "" }, code: "canceled" };
     return { ...method.refuse(refusal, to), refusal };
   }
 }
@@ -112,7 +113,10 @@ function isWithoutMember(refusal: unknown): boolean {
   return refusal.reason === "member-removed" || refusal.reason === "not-initialized";
 }
 
-/** Throws the ReplicaErrors too-large and limit-exceeded. */
+/** The caller has disconnected before the end of its body. This must not count as a failure of the store. */
+class CallerLeft extends Error {}
+
+/** Throws CallerLeft, and the ReplicaErrors too-large and limit-exceeded. */
 export async function readBody(
   { request, admitted }: Pick<PlainRequest, "request" | "admitted">,
   { requestMaxBytes }: Pick<RpcLimits, "requestMaxBytes">,
@@ -120,10 +124,14 @@ export async function readBody(
   if ((contentLength(request) ?? 0) > requestMaxBytes + envelopeBytes) throw requestTooLarge(requestMaxBytes);
   const chunks: Uint8Array[] = [];
   const body: AsyncIterable<Uint8Array> = request.iterator({ destroyOnReturn: false });
-  for await (const chunk of body) {
-    const problem = admitted.receive(chunk.length);
-    if (problem) throw problem;
-    chunks.push(chunk);
+  try {
+    for await (const chunk of body) {
+      const problem = admitted.receive(chunk.length);
+      if (problem) throw problem;
+      chunks.push(chunk);
+    }
+  } catch (thrown) {
+    throw thrown instanceof ReplicaError ? thrown : new CallerLeft();
   }
   admitted.received();
   return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);

@@ -1,4 +1,4 @@
-/** Callers that cancel their calls. They write the frames themselves (RFC 9113 §6), so that these arrive together. */
+/** Callers that cancel their calls. They write the bytes themselves (RFC 9113 §6), so that these arrive together. */
 import { once } from "node:events";
 import net from "node:net";
 import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
@@ -30,7 +30,7 @@ function reset(stream: number, code: number): Buffer {
 /** Whether a connection still answers after many calls on it were cancelled at once. */
 export async function answersAfterCancelled(port: number, calls: number): Promise<boolean> {
   const get = requestFields("GET", "/status");
-  const frames = [preface];
+  const frames: Buffer[] = [preface];
   for (let stream = 1; stream < 2 * calls; stream += 2) {
     frames.push(frame(types.headers, flags.endHeaders, stream, get), reset(stream, errorCodes.cancel));
   }
@@ -85,4 +85,13 @@ export async function cutOffCalls(port: number, path: string, type: string, body
       await closed;
     }
   }
+}
+
+/** Sends two requests of HTTP/1.1 at once, and disconnects while the second one waits for its turn. */
+export async function abandonPipelined(port: number, path: string): Promise<void> {
+  const request = `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: text/plain\r\ncontent-length: 1\r\n\r\n-`;
+  const socket = net.connect(port, "127.0.0.1");
+  await once(socket, "connect");
+  socket.write(request.repeat(2));
+  await once(socket.resetAndDestroy(), "close");
 }

@@ -7,7 +7,7 @@ import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { FatalError } from "../../errors.ts";
 import { connect, linked, startMember, TestNetwork, testClock, until } from "../transport-harness.ts";
-import { answersAfterCancelled, cutOffCalls } from "./cancelled-calls-harness.ts";
+import { abandonPipelined, answersAfterCancelled, cutOffCalls } from "./cancelled-calls-harness.ts";
 import { createPeerServer } from "./peer-server.ts";
 
 const network = new TestNetwork();
@@ -89,6 +89,12 @@ describe("the peer port", () => {
   ])("keeps working after calls of %s as %s that are cut off at once", async (method, type) => {
     const member = await network.member(1n);
     await cutOffCalls(member.server.port, `/rstore.peer.v1.PeerService/${method}`, type, Buffer.alloc(5));
+    await connect(await network.member(2n), member);
+  });
+
+  test("keeps working after a caller has sent several requests at once and disconnected", async () => {
+    const member = await network.member(1n, { services });
+    await abandonPipelined(member.server.port, "/rstore.v1.MembershipService/GetIdentity");
     await connect(await network.member(2n), member);
   });
 

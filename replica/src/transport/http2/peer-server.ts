@@ -111,6 +111,8 @@ class Http2PeerServer implements PeerServer {
         keepAliveTimeout: limits.stallTimeoutMs,
       },
       (request, response) => {
+        // The Connect adapter may remove its listener before the error of a disconnect, which would end the replica.
+        request.on("error", () => {});
         response.once("finish", () => {
           if (this.#closing) request.socket.end();
         });
