@@ -21,6 +21,7 @@ const boundary = [
   ...base,
   "replica/src/errors.ts",
   "replica/src/events.ts",
+  "replica/src/guard-requests.ts",
   "replica/src/listen.ts",
   "replica/src/log.ts",
   "replica/src/metrics",
@@ -67,6 +68,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/prefix-end.ts", imports: [], pure: true },
   { name: "replica/src/errors.ts", imports: [] },
   { name: "replica/src/listen.ts", imports: ["proto/src/program", "replica/src/errors.ts"] },
+  { name: "replica/src/guard-requests.ts", imports: [] },
   { name: "replica/src/request-authority.ts", imports: [] },
   { name: "replica/src/reused.ts", imports: [] },
   {

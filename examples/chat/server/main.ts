@@ -36,7 +36,7 @@ const handleCall = connectNodeAdapter({
 });
 
 const handle: RequestListener = (request, response) => {
-  // The Connect adapter may remove its listener before the error of a disconnect, which would end the process.
+  // If a caller disconnects, the adapter may stop listening before the error is emitted. That would end the process.
   request.on("error", () => {});
   // When a server fails, its pages call the others. Any page may, because a browser sends no token by itself.
   response.setHeader("access-control-allow-origin", "*");

@@ -117,8 +117,11 @@ describe.each([
 });
 
 // An error without a listener would end the replica. Here it fails the run as an unhandled error.
-it("keeps serving after a caller has sent several requests at once and disconnected", async () => {
-  await abandonPipelined(harness.port, "/rstore.v1.KvService/Get");
-  await connectionIsClosed();
-  expect((await fetch(`${harness.baseUrl}/status`)).status).toBe(200);
+it.each([
+  ["two requests", ""],
+  ["two requests and CONNECT", "CONNECT a:1 HTTP/1.1\r\nhost: a\r\n\r\n"],
+])("frees the places of a caller that sends %s at once and disconnects", async (_what, rest) => {
+  await abandonPipelined(harness.port, "/rstore.v1.KvService/Get", rest);
+  const isFree = /method="Get",code="\w+"\} [1-9].*rstore_rpc_inflight_requests 0\n/s;
+  await until(async () => isFree.test(await harness.scrape()), "counted calls, and none in progress");
 });

@@ -14,6 +14,7 @@ import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
+import { guardRequests } from "../guard-requests.ts";
 import { type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
 import type { Metrics } from "../metrics.ts";
@@ -298,8 +299,6 @@ class Server {
       maxHeaderSize: maxHeaderBytes,
     });
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
-      // The Connect adapter may remove its listener before the error of a disconnect, which would end the replica.
-      request.on("error", () => {});
       if (this.#closing) response.shouldKeepAlive = false;
       response.once("close", () => {
         if (this.#closing) this.#http1.closeIdleConnections();
@@ -307,6 +306,7 @@ class Server {
       this.#handle(request, response);
     };
     server.on("request", handle);
+    guardRequests(server);
     return server;
   }
 

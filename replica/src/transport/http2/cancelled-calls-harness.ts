@@ -87,11 +87,11 @@ export async function cutOffCalls(port: number, path: string, type: string, body
   }
 }
 
-/** Sends two requests of HTTP/1.1 at once, and disconnects while the second one waits for its turn. */
-export async function abandonPipelined(port: number, path: string): Promise<void> {
+/** Sends two requests of HTTP/1.1 and `rest` at once, and disconnects while the second one waits for its turn. */
+export async function abandonPipelined(port: number, path: string, rest = ""): Promise<void> {
   const request = `POST ${path} HTTP/1.1\r\nhost: localhost\r\ncontent-type: text/plain\r\ncontent-length: 1\r\n\r\n-`;
   const socket = net.connect(port, "127.0.0.1");
   await once(socket, "connect");
-  socket.write(request.repeat(2));
+  socket.write(request + request + rest);
   await once(socket.resetAndDestroy(), "close");
 }

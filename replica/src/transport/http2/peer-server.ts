@@ -4,6 +4,7 @@ import net from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ConnectRouter, ContextValues } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { guardRequests } from "../../guard-requests.ts";
 import { type ListenAddress, listen } from "../../listen.ts";
 import type { Logger } from "../../log.ts";
 import { replaceAuthority } from "../../request-authority.ts";
@@ -111,14 +112,13 @@ class Http2PeerServer implements PeerServer {
         keepAliveTimeout: limits.stallTimeoutMs,
       },
       (request, response) => {
-        // The Connect adapter may remove its listener before the error of a disconnect, which would end the replica.
-        request.on("error", () => {});
         response.once("finish", () => {
           if (this.#closing) request.socket.end();
         });
         this.#serve(request, response, this.#callerOn(request.socket));
       },
     );
+    guardRequests(this.#h1);
     // This server receives its connections and never listens, but Node.js enforces its time-outs only after this event.
     this.#h1.emit("listening");
     const maxConcurrentStreams = 2 * limits.forwardMaxInflight;
