@@ -276,6 +276,7 @@ export const folders: readonly Folder[] = [
       "client/src/cli",
       "proto/src/backup",
       "proto/src/backup/recovery-plan.ts",
+      "proto/src/http2",
       "proto/src/program",
       ...contract,
     ],
