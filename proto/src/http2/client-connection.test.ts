@@ -230,6 +230,20 @@ describe("a client of an invalid server", () => {
     expect((await closed)?.message).toBe("the server does not use HTTP/2");
   });
 
+  test.each([0, 3, 5])(
+    "does not take %i bytes for a whole response with the content-length 4 (RFC 9113 §8.1.1)",
+    async (bytes) => {
+      const { port } = await serve((stream, { ":path": path }) => {
+        stream.on("error", () => {});
+        stream.respond({ ":status": 200, "content-length": 4 });
+        stream.end(Buffer.alloc(path === "/whole" ? 4 : bytes));
+      });
+      const { call } = callerOf(port);
+      expect(await call(Buffer.alloc(0))).toMatchObject({ isWhole: false, mayBeSeen: true });
+      expect(await call(Buffer.alloc(0), "/whole")).toMatchObject(whole);
+    },
+  );
+
   const ok = encodeHeaders({ ":status": 200 });
   const { data, headers, goAway, pushPromise, windowUpdate, continuation, settings } = frameTypes;
   const { endHeaders, endStream } = frameFlags;

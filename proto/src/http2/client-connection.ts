@@ -273,6 +273,7 @@ export class ClientConnection {
     if (!this.#windows.receivedOn(stream, payload.length)) {
       throw new Http2Error("flowControl", "more data than the stream's window allows");
     }
+    stream.bodyBytes += data.length;
     if (data.length > 0) stream.request.handler.data(data);
     if (stream.isClosed) return;
     if ((flags & frameFlags.endStream) !== 0) this.#answered(stream);
@@ -297,6 +298,7 @@ export class ClientConnection {
     const isAnswer = !stream.isStarted && !(fields[":status"] ?? "").startsWith("1");
     if (isAnswer) {
       stream.isStarted = true;
+      if (fields["content-length"] !== undefined) stream.declaredBytes = Number(fields["content-length"]);
       stream.request.handler.headers(fields);
     }
     if (isEnd && !stream.isClosed) this.#answered(stream);
@@ -305,7 +307,9 @@ export class ClientConnection {
   #answered(stream: ClientStream): void {
     // The server has answered before the end of the request.
     if (!stream.isSent) this.#output.resetStream(stream.id, errorCodes.none);
-    this.#remove(stream, { isWhole: stream.isStarted, mayBeSeen: true });
+    // A proxy may end a response normally after it has lost its own server (§8.1.1).
+    const { isStarted, bodyBytes, declaredBytes = bodyBytes } = stream;
+    this.#remove(stream, { isWhole: isStarted && bodyBytes === declaredBytes, mayBeSeen: true });
   }
 
   #remove(stream: ClientStream, end: AnswerEnd): void {

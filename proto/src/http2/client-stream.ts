@@ -42,6 +42,10 @@ export class ClientStream {
   isSent = false;
   /** The header fields of the response have arrived. */
   isStarted = false;
+  /** The content-length of the response, if it has one. */
+  declaredBytes: number | undefined;
+  /** How much of the response's body has arrived. */
+  bodyBytes = 0;
   isClosed = false;
 
   constructor(request: Request) {
