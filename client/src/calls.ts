@@ -16,7 +16,7 @@ import { Leases } from "./leases.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
-import type { Connect, Send } from "./transport.ts";
+import type { Connect, Send, TransportTraits } from "./transport.ts";
 import type { AnswerHeader, CallOptions, ReadOptions } from "./types.ts";
 import { callUnary, isRepeatable, type UnaryOptions } from "./unary.ts";
 import { WriteSessions } from "./write-sessions.ts";
@@ -51,6 +51,7 @@ export class Calls {
   readonly leases: Leases;
   /** Requests the list of members. */
   readonly #discover: Discover;
+  readonly #transportTraits: TransportTraits;
   readonly #lanes: Readonly<Record<LaneName, Lane>>;
   readonly #tracing: ClientTracing | undefined;
   readonly #sessions: WriteSessions | undefined;
@@ -59,10 +60,11 @@ export class Calls {
   #discoveredMs = Number.NEGATIVE_INFINITY;
   #lossesSeen = 0;
 
-  constructor(options: ClientOptions, connect: Connect, discover: Discover) {
+  constructor(options: ClientOptions, connect: Connect, discover: Discover, traits: TransportTraits = {}) {
     const urls = endpointUrls(options.endpoints);
     this.limits = checkedLimits(options);
     this.#discover = discover;
+    this.#transportTraits = traits;
     this.#tracing = tracingField(options.tracing);
     // Calls that are in progress wait for the replica until its connection is closed.
     this.endpoints = new Endpoints(
@@ -155,6 +157,7 @@ export class Calls {
   #lane(pick: (nowMs: number) => Endpoint, write: boolean): Lane {
     return new Lane({
       ...this.limits,
+      ...this.#transportTraits,
       write,
       endpoints: this.endpoints,
       slowRequests: this.#slowRequests,

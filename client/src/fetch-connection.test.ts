@@ -1,5 +1,58 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import {
+  BatchResponseSchema,
+  OpenSessionResponseSchema,
+  Outcome,
+  RangeResponseSchema,
+  Reason,
+} from "@rstore/proto/rstore/v1/kv";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Client } from "./browser.ts";
 import { connectByFetch } from "./fetch-connection.ts";
+import { operationError } from "./testing/fake-replica.ts";
+
+function responseOf(body: Uint8Array, headers: Record<string, string> = {}): Response {
+  return new Response(body.slice(), { headers: { "content-type": "application/proto", ...headers } });
+}
+
+function clientWith(fetch: (url: string) => Response): Client {
+  vi.stubGlobal("fetch", async (url: string) => fetch(url));
+  const client = new Client({ endpoints: ["http://a:4001"], discover: false });
+  onTestFinished(() => {
+    client.close();
+    vi.unstubAllGlobals();
+  });
+  return client;
+}
+
+test.each<Record<string, string>>([{}, { "content-length": "" }, { "content-length": "92" }])(
+  "a range is read again if the connection has ended within the header fields %j",
+  async (headers) => {
+    const range = toBinary(RangeResponseSchema, create(RangeResponseSchema, { count: 2n }));
+    const responses = [responseOf(new Uint8Array(0), headers), responseOf(range)];
+    const client = clientWith(() => responses.shift()!);
+    expect(await client.range({ prefix: "a/", countOnly: true })).toMatchObject({ count: 2n });
+  },
+);
+
+test.each([
+  [Reason.NOT_INITIALIZED, "unknown"],
+  [Reason.COMPARE_FAILED, "not-applied"],
+])(
+  "a write that is refused with reason %i is %s, because the browser may have sent it twice",
+  async (reason, outcome) => {
+    const session = create(OpenSessionResponseSchema, { session: 1n, ttlMs: 60_000n, answersMax: 100 });
+    const results = [{ result: operationError(reason, Outcome.NOT_APPLIED) }];
+    const client = clientWith((url) =>
+      responseOf(
+        url.endsWith("/Batch")
+          ? toBinary(BatchResponseSchema, create(BatchResponseSchema, { results }))
+          : toBinary(OpenSessionResponseSchema, session),
+      ),
+    );
+    await expect(client.put("a", "1", { timeoutMs: 1_000 })).rejects.toMatchObject({ outcome });
+  },
+);
 
 test("a stream gives its connection back when the user leaves the page, and may be retried", async () => {
   const page = new EventTarget();

@@ -58,11 +58,16 @@ class FetchConnection implements ReplicaConnection, Channel {
       const answer = new Answer(responseMaxBytes);
       answer.status = response.status;
       answer.contentType = response.headers.get("content-type") ?? "";
+      let isEmpty = true;
       for await (const chunk of chunksOf(response)) {
+        isEmpty = false;
         timer.chunkArrived();
         options.onChunk?.();
         if (!answer.add(chunk)) throw tooLarge(this.#url);
       }
+      // Without TLS, Chromium takes a connection that ends within the header fields for a response with an empty body.
+      // That would be a valid message, such as a range without keys.
+      if (isEmpty && response.ok && response.headers.get("content-length") !== "0") throw cutOff(this.#url);
       return await new Promise((resolve, reject) => settle(answer, this.#url, resolve, reject));
     } catch (cause) {
       throw this.#errorFrom(cause, timeout.signal, timer.hasPart);
@@ -177,6 +182,11 @@ async function* chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void, u
   } finally {
     await reader.cancel().catch(() => {});
   }
+}
+
+function cutOff(url: string): AttemptError {
+  const message = `the connection to ${url} ended before the response was complete`;
+  return new AttemptError("unavailable", message, { applied: "maybe", endpointFailed: true });
 }
 
 function tooLarge(url: string): AttemptError {

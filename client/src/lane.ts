@@ -16,15 +16,15 @@ import { type Reason, RstoreError } from "./errors.ts";
 import { headerFrom, setRequestId } from "./operations.ts";
 import type { OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { nextRequestId } from "./request-id.ts";
-import { decideRetry, earlierFailureText, endsSession, errorToKeep, writeAdvice } from "./retry.ts";
+import { decideRetry, earlierFailureText, endsSession, errorToKeep, passes, writeAdvice } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
-import type { Send } from "./transport.ts";
+import type { Send, TransportTraits } from "./transport.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { WriteSessions } from "./write-sessions.ts";
 
-export interface LaneOptions {
+export interface LaneOptions extends TransportTraits {
   readonly write: boolean;
   readonly endpoints: Endpoints;
   readonly slowRequests: SlowRequests;
@@ -283,7 +283,7 @@ export class Lane {
   }
 
   #fail(pending: PendingOperation, error: AttemptError, batchLength: number): void {
-    const { write } = this.#options;
+    const { write, mayResend = false } = this.#options;
     const returnsTooMuch = error.facts.subject === "txn_result_max_bytes";
     const isTooLarge = error.reason === "too-large" || returnsTooMuch;
     if (isTooLarge && batchLength > 1 && (!write || error.applied === "no")) {
@@ -300,6 +300,8 @@ export class Lane {
     pending.attempts++;
     if (error.reason === "deadline-exceeded") pending.timeouts++;
     const nowMs = performance.now();
+    // A write without a number is left out, because a doubt would end its retries at every change of the leader.
+    if (mayResend && pending.write !== undefined && passes(error)) pending.doubtful = true;
     const renumbered = this.#renumber(pending, error);
     const decision = decideRetry({
       write,

@@ -13,7 +13,7 @@ import { Keyspace } from "./keyspace.ts";
 import { connectAs } from "./login.ts";
 import { memberListFrom, statusFrom } from "./members.ts";
 import { consistencyFrom, headerFrom } from "./operations.ts";
-import type { Connect } from "./transport.ts";
+import type { Connect, TransportTraits } from "./transport.ts";
 import type {
   AnswerHeader,
   CallOptions,
@@ -37,10 +37,10 @@ export class StoreClient extends Keyspace {
   readonly #calls: Calls;
 
   /** @internal */
-  constructor(options: ClientOptions, connect: Connect) {
-    const calls = new Calls(options, connectFor(options, connect), (given) =>
-      this.#listMembers({ ...given, consistency: "serializable", isBackground: true }, false),
-    );
+  constructor(options: ClientOptions, connect: Connect, traits: TransportTraits = {}) {
+    const discover = (given?: Pick<CallOptions, "signal">): Promise<unknown> =>
+      this.#listMembers({ ...given, consistency: "serializable", isBackground: true }, false);
+    const calls = new Calls(options, connectFor(options, connect), discover, traits);
     super(calls, new KeyScope(new Uint8Array(0)));
     this.#calls = calls;
   }

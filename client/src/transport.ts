@@ -73,6 +73,14 @@ export interface ReplicaConnection {
   close(last?: readonly LastRequest[]): Promise<void>;
 }
 
+export interface TransportTraits {
+  /**
+   * The transport sends a request again, unnoticed, if its connection breaks before the response. Browsers do that. A
+   * refusal may then belong to the second copy of a write whose first copy was applied.
+   */
+  readonly mayResend?: boolean;
+}
+
 /**
  * Creates a connection to a replica. `onSilent` is called when calls are in progress and the replica does not answer a
  * ping. `clusterOf` is set for an address that was learned, and returns the cluster whose members advertise it.
