@@ -14,6 +14,8 @@ interface Parts {
   /** Certificate of the store's authority. */
   readonly authority: string;
   readonly nowMs: number;
+  /** The hosts that `issue` puts into a certificate. */
+  readonly hosts: readonly string[];
   readonly issue: () => Promise<Issued>;
 }
 
@@ -32,9 +34,11 @@ const PATIENCE_PART = 2 / 3;
  */
 export async function nextMemberCertificate(
   present: Certified | undefined,
-  { authority, nowMs, issue, isConfirmed }: MemberParts,
+  { authority, nowMs, hosts, issue, isConfirmed }: MemberParts,
 ): Promise<Certified> {
-  if (!isUsable(present, nowMs)) return { ...(await issue()), ca: authority };
+  // A certificate for other hosts was copied from another store, whose members must not accept those of this one.
+  if (!isUsable(present, nowMs) || !isValidForHosts(present.cert, hosts))
+    return { ...(await issue()), ca: authority };
   const isOwn = isIssuedBy(present.cert, authority);
   if (isOwn && isRenewalDue(present.cert, nowMs)) return { ...(await issue()), ca: present.ca };
   if (isOwn && present.ca === authority) return present;
@@ -50,7 +54,7 @@ export async function nextMemberCertificate(
  */
 export async function nextServerCertificate(
   present: Certified | undefined,
-  { authority, nowMs, issue, hosts }: Parts & { readonly hosts: readonly string[] },
+  { authority, nowMs, issue, hosts }: Parts,
 ): Promise<Certified> {
   if (!isUsable(present, nowMs)) return { ...(await issue()), ca: authority };
   const isOwn = isIssuedBy(present.cert, authority);

@@ -16,7 +16,16 @@ export const CLOCKS_DIFFER_MS = 3_600_000;
 /** The authority of one store. It issues certificates only to members and administrators of this store. */
 export function createStoreAuthority(store: string, nowMs: number): Promise<Issued> {
   const validity = { startsMs: nowMs - CLOCKS_DIFFER_MS, endsMs: nowMs + AUTHORITY_LIFE_MS };
-  return createAuthority(`rstore ${store}`.slice(0, 64), validity);
+  return createAuthority(authorityName(store), validity);
+}
+
+/** Whether `createStoreAuthority` made this certificate for the store. */
+export function isAuthorityOf(cert: string, store: string): boolean {
+  return parsed(cert)?.subject === `CN=${authorityName(store)}`;
+}
+
+function authorityName(store: string): string {
+  return `rstore ${store}`.slice(0, 64);
 }
 
 export function issueMember(authority: Issued, hosts: readonly string[], nowMs: number): Promise<Issued> {

@@ -3,6 +3,7 @@ import { isKubeError } from "../kube/kube-error.ts";
 import { type Plan, plan } from "../plan/plan.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { backupStatus } from "../platform/kubernetes/backup/keep-backup.ts";
+import { endCopiedPods } from "../platform/kubernetes/end-copied-pods.ts";
 import { labelSelectorOf, selectorLabels } from "../platform/kubernetes/names.ts";
 import { hasUnowned } from "../platform/kubernetes/read-owned.ts";
 import { readStoreObjects } from "../platform/kubernetes/read-store-objects.ts";
@@ -144,6 +145,7 @@ export class Reconciler {
       this.#parts.log.record("namespace.terminating", { store: nameOf(store) });
       return terminatingRetryMs;
     }
+    await endCopiedPods(context);
     await retryPods(context);
     if (failure !== undefined) throw failure;
     const isSettled = planned.steps.every(({ kind }) => kind === "correctObject");

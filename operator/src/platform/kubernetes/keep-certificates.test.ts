@@ -143,6 +143,37 @@ it("owns Secrets that were restored with their namespace, so that they end with 
   expect(certificateOf("demo-member-tls").serialNumber).toBe(serialNumber);
 });
 
+it("replaces Secrets that were copied from another namespace at once, so that no copy of a member reaches its original", async () => {
+  await keep(0);
+  for (const name of ["demo-authority", "demo-member-tls"]) {
+    const secret = client.objects.get(`Secret shop/${name}`) as V1Secret;
+    const copied = { name, namespace: "trial", labels: secret.metadata!.labels! };
+    client.objects.set(`Secret trial/${name}`, { ...secret, metadata: copied });
+  }
+  const copy = { ...store, namespace: "trial" };
+  await client.create({
+    apiVersion: "rstore.dev/v1alpha1",
+    kind: "ReplicatedStore",
+    metadata: { ...metadata, namespace: "trial" },
+  });
+  const parts = { client, store: copy, nowMs: startMs, assertMayAct: () => {} };
+  await keepCertificates(parts, undefined, async () => false);
+
+  const { data } = client.objects.get("Secret trial/demo-member-tls") as V1Secret;
+  const text = (key: string) => Buffer.from(data![key]!, "base64").toString();
+  const member = new X509Certificate(text("tls.crt"));
+  expect(member.verify(certificateOf("demo-authority").publicKey)).toBe(false);
+  expect(member.checkHost(new URL(memberIn(copy, 0).peerUrl).hostname)).toBeDefined();
+  expect(text("ca.crt")).not.toContain(read("demo-authority", "tls.crt"));
+});
+
+it("keeps the authority of a store whose name is too long for a certificate", async () => {
+  const long = { ...store, namespace: "n".repeat(63) };
+  const parts = { client, store: long, nowMs: startMs, assertMayAct: () => {} };
+  await keepCertificates(parts, await keepCertificates(parts, undefined, async () => true), async () => true);
+  expect(writes).toEqual(["demo-authority", "demo-member-tls"]);
+});
+
 it("replaces a damaged certificate", async () => {
   await keep(0);
   const secret = client.objects.get("Secret shop/demo-member-tls") as V1Secret;

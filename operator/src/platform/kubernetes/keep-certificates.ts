@@ -3,6 +3,7 @@ import { type Certified, nextMemberCertificate } from "../../certificates/next-c
 import {
   createStoreAuthority,
   hasPassed,
+  isAuthorityOf,
   isIssuedBy,
   isRenewalDue,
   issueAdministrator,
@@ -52,11 +53,13 @@ export async function keepCertificates(
   const authority = await keepAuthority(parts);
   const { anchor } = partsOf(authority);
   const issueOwn = () => issueAdministrator(authority, "rstore-operator", nowMs);
+  const hosts = memberHosts(store);
   const member = await keep(parts, names.memberCertificate(store), (present) =>
     nextMemberCertificate(present, {
       authority: anchor,
       nowMs,
-      issue: () => issueMember(authority, memberHosts(store), nowMs),
+      hosts,
+      issue: () => issueMember(authority, hosts, nowMs),
       isConfirmed: async (ca) => confirm({ ...(await issueOwn()), ca }),
     }),
   );
@@ -77,9 +80,11 @@ export function keepAuthority(parts: KeepParts): Promise<Certified> {
   const { store, nowMs } = parts;
   return keep(parts, names.authority(store), async (present) => {
     if (store.spec.tls.authority === undefined) {
-      const isKept = present !== undefined && !isAdopted(present) && !isRenewalDue(present.cert, nowMs);
-      if (isKept) return present;
-      const issued = await createStoreAuthority(`${store.namespace}/${store.name}`, nowMs);
+      // A copy of a namespace has the authority of the original. With it, copied volumes could vote in the original's cluster.
+      const name = `${store.namespace}/${store.name}`;
+      const isOwn = present !== undefined && !isAdopted(present) && isAuthorityOf(present.cert, name);
+      if (isOwn && !isRenewalDue(present.cert, nowMs)) return present;
+      const issued = await createStoreAuthority(name, nowMs);
       return { ...issued, ca: issued.cert };
     }
     try {
