@@ -339,17 +339,29 @@ test("add does not take a replica for a copy if it joins by itself while the com
   expect((await rstore("member", "add", "--peer-url", newcomer.url)).code).toBe(0);
 });
 
-test("the leader is not removed if the other voters are far away and can't reach each other", async () => {
+/** Lets "b" and "c" report that they have no connection to each other. */
+async function separateFollowers(urlOf: (voter: FakeReplica) => string | Promise<string>): Promise<void> {
   for (const [at, other] of [
     [1, 3n],
     [2, 2n],
   ] as const) {
     const header = { ...leader.header(), memberId: members[at]!.id };
     const voter = await replica({ maintenance: { status: () => ({ header, disconnectedVoters: [other] }) } });
-    members[at] = { ...members[at]!, clientUrl: await farUrlOf(voter) };
+    members[at] = { ...members[at]!, clientUrl: await urlOf(voter) };
   }
+}
+
+test("the leader is not removed if the other voters are far away and can't reach each other", async () => {
+  await separateFollowers(farUrlOf);
   // The voters need more than a quarter of this timeout to answer.
   const { code, stderr } = await rstore("member", "remove", "a", "--timeout", "8s");
+  expect([code, stderr]).toEqual([4, expect.stringContaining("b has no connection to c")]);
+});
+
+test("a voter is not removed during an election if the other voters can't reach each other", async () => {
+  await separateFollowers(({ url }) => url);
+  vi.spyOn(leader, "header").mockReturnValueOnce({ ...leader.header(), leaderId: 0n });
+  const { code, stderr } = await rstore("member", "remove", "a");
   expect([code, stderr]).toEqual([4, expect.stringContaining("b has no connection to c")]);
 });
 

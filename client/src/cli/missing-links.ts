@@ -99,7 +99,9 @@ export async function refuseWithoutSuccessor(
   list: MemberList,
   change: VoterChange,
 ): Promise<void> {
-  if (!change.remove.includes(list.header.leaderId)) return;
+  const { leaderId } = list.header;
+  // During an election, any member may become the leader.
+  if (!change.remove.some((id) => id === leaderId || leaderId === 0n)) return;
   const voters = votersAfter(list, change);
   const harm = await lastingHarm(async () => {
     const missing = await askLinks(context, activeOf(list, voters));
