@@ -41,10 +41,14 @@ function contentType(request: IncomingMessage): string | undefined {
 async function readBody(request: IncomingMessage): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;
-  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
-    length += chunk.length;
-    if (length > bodyMaxBytes) return undefined;
-    chunks.push(chunk);
+  try {
+    for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+      length += chunk.length;
+      if (length > bodyMaxBytes) return undefined;
+      chunks.push(chunk);
+    }
+  } catch (cause) {
+    throw new RstoreError("canceled", "the connection ended before the body was complete", { cause });
   }
   return Buffer.concat(chunks);
 }
