@@ -300,7 +300,8 @@ export class Lane {
     pending.attempts++;
     if (error.reason === "deadline-exceeded") pending.timeouts++;
     const nowMs = performance.now();
-    // A write without a number is left out, because a doubt would end its retries at every change of the leader.
+    // The refusal may belong to a second copy of a write that was applied. Only writes of a session are marked: other
+    // writes are not retried once they are doubtful, so every change of the leader would fail them.
     if (mayResend && pending.write !== undefined && passes(error)) pending.doubtful = true;
     const renumbered = this.#renumber(pending, error);
     const decision = decideRetry({
