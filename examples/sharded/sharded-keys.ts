@@ -53,5 +53,5 @@ function whyUnavailable(shard: string, place: Place | undefined): string {
   if (place === undefined) return "there is no store for this key yet: see GET /status";
   const { store, from } = place;
   if (from !== undefined) return `the key waits for the move of shard ${shard} to ${store}: see GET /status`;
-  return `the map has shard ${shard} in ${store}, which does not serve it: if the store has lost its data, restore it, or take it off the list to give its keys up`;
+  return `the map has shard ${shard} in ${store}, which does not serve it. This gateway's copy of the map is outdated if it can't reach the map's store. If ${store} has lost its data, restore it, or take it off the list to give its keys up`;
 }

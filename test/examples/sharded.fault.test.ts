@@ -185,7 +185,7 @@ describe("examples/sharded", () => {
     const empty = { txn: async () => ({ succeeded: false }) };
     const sharded = new ShardedKeys(await ShardMap.open(keys), { at: () => empty } as unknown as Stores);
     await expect(sharded.run(key, (stored) => ({ type: "get", key: stored }))).rejects.toThrow(
-      "has lost its data",
+      /copy of the map is outdated.*has lost its data/,
     );
   });
 
