@@ -13,6 +13,12 @@ export async function listen(
 ): Promise<Server> {
   const http1 = createHttp1Server(handle);
   const http2 = createHttp2Server(handle as unknown as Parameters<typeof createHttp2Server>[1]);
+  // Node.js would also answer `expect: 100-continue` for a call that has already ended, and throw.
+  http2.on("checkContinue", (request, response) => {
+    if (request.stream.closed) return;
+    response.writeContinue();
+    http2.emit("request", request, response);
+  });
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy());
     socket.setTimeout(silentMaxMs, () => socket.destroy());

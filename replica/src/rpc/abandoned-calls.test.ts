@@ -1,9 +1,10 @@
+import { once } from "node:events";
 import { request } from "node:http";
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { abandonPipelined } from "../transport/http2/cancelled-calls-harness.ts";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { abandonPipelined, cutOffCalls } from "../transport/http2/cancelled-calls-harness.ts";
 import { failureOf, type Harness, startHarness, until } from "./rpc-harness.ts";
 
 let harness: Harness;
@@ -120,8 +121,18 @@ describe.each([
 it.each([
   ["two requests", ""],
   ["two requests and CONNECT", "CONNECT a:1 HTTP/1.1\r\nhost: a\r\n\r\n"],
-])("frees the places of a caller that sends %s at once and disconnects", async (_what, rest) => {
+])("frees the places of a caller that sends %s at once and disconnects (C10)", async (_what, rest) => {
   await abandonPipelined(harness.port, "/rstore.v1.KvService/Get", rest);
   const isFree = /method="Get",code="\w+"\} [1-9].*rstore_rpc_inflight_requests 0\n/s;
   await until(async () => isFree.test(await harness.scrape()), "counted calls, and none in progress");
+});
+
+it("answers `expect: 100-continue`, unless the call has already ended (C10)", async () => {
+  // Behind the fast path, the start and the end of a call only sometimes arrive together.
+  const general = await startHarness({ fastPath: false });
+  onTestFinished(() => general.close());
+  await cutOffCalls(general.port, "/key/a", { expect: "100-continue" });
+  const call = general.session().request({ ":method": "PUT", ":path": "/key/a", expect: "100-continue" });
+  call.once("continue", () => call.end("1"));
+  expect(await once(call, "response")).toMatchObject({ 0: { ":status": 200 } });
 });

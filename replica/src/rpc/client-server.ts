@@ -348,6 +348,12 @@ class Server {
       },
     });
     server.on("request", (request, response) => this.#handle(request, response));
+    // Without a listener, Node.js also answers a call that has already ended. That throws, and would end the replica.
+    server.on("checkContinue", (request, response) => {
+      if (request.stream.closed) return;
+      response.writeContinue();
+      this.#handle(request, response);
+    });
     server.on("session", (session) => this.#sessions.add(session));
     server.on("sessionError", (error) => this.#options.log?.record("connection.failed", { err: error }));
     return server;

@@ -67,9 +67,14 @@ const endings: readonly Buffer[] = [
  * Begins a call and ends it in the middle of its request, in every way and each time on a new connection. The server
  * reads the start and the end of the call at once, as it does after a pause.
  */
-export async function cutOffCalls(port: number, path: string, type: string, body: Uint8Array): Promise<void> {
+export async function cutOffCalls(
+  port: number,
+  path: string,
+  fields: Record<string, string>,
+  body: Uint8Array = Buffer.alloc(0),
+): Promise<void> {
   const call = [
-    frame(types.headers, flags.endHeaders, 1, requestFields("POST", path, { "content-type": type })),
+    frame(types.headers, flags.endHeaders, 1, requestFields("POST", path, fields)),
     frame(types.data, 0, 1, body),
   ];
   for (const ending of endings) {

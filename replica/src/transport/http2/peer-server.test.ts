@@ -86,25 +86,30 @@ describe("the peer port", () => {
     ["FetchSnapshot", "application/connect+proto"],
     ["Forward", "application/proto"],
     ["Stream", "text/plain"],
-  ])("keeps working after calls of %s as %s that are cut off at once", async (method, type) => {
+  ])("keeps working after calls of %s as %s that are cut off at once (C10)", async (method, type) => {
     const member = await network.member(1n);
-    await cutOffCalls(member.server.port, `/rstore.peer.v1.PeerService/${method}`, type, Buffer.alloc(5));
+    await cutOffCalls(
+      member.server.port,
+      `/rstore.peer.v1.PeerService/${method}`,
+      { "content-type": type },
+      Buffer.alloc(5),
+    );
     await connect(await network.member(2n), member);
   });
 
-  test("keeps working after a caller has sent several requests at once and disconnected", async () => {
+  test("keeps working after a caller has sent several requests at once and disconnected (C10)", async () => {
     const member = await network.member(1n, { services });
     await abandonPipelined(member.server.port, "/rstore.v1.MembershipService/GetIdentity");
     await connect(await network.member(2n), member);
   });
 
-  test("does not take the start of a request for the whole request", async () => {
+  test("does not take the start of a request for the whole request (C10)", async () => {
     const bootstrap = vi.fn(() => ({}));
     const member = await network.member(1n, {
       services: (router) => router.service(MembershipService, { bootstrap }),
     });
     const path = "/rstore.v1.MembershipService/Bootstrap";
-    await cutOffCalls(member.server.port, path, "application/proto", Buffer.alloc(0));
+    await cutOffCalls(member.server.port, path, { "content-type": "application/proto" });
     const transport = createConnectTransport({ baseUrl: member.url, httpVersion: "1.1" });
     await createClient(MembershipService, transport).bootstrap({ clusterId: 5n });
     expect(bootstrap).toHaveBeenCalledExactlyOnceWith(
