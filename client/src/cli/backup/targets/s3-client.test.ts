@@ -15,7 +15,7 @@ it("takes new keys and a new authority of the server as soon as their files are 
   const callers: (string | undefined)[] = [];
   const server = createServer(await first.issue("s3"), ({ headers }, response) => {
     callers.push(/Credential=([^/]+)/.exec(headers.authorization ?? "")?.[1]);
-    response.end("<ListBucketResult></ListBucketResult>");
+    response.end("<ListBucketResult><KeyCount>0</KeyCount></ListBucketResult>");
   }).listen(0, "127.0.0.1");
   onTestFinished(() => {
     server.close();
@@ -57,7 +57,7 @@ it("names a server without the final dot of its host, which servers in Go refuse
   };
   const issued = await authority.issue("s3", { hosts: ["s3.example"] });
   const server = createServer({ ...issued, SNICallback }, (_, response) => {
-    response.end("<ListBucketResult></ListBucketResult>");
+    response.end("<ListBucketResult><KeyCount>0</KeyCount></ListBucketResult>");
   }).listen(0, "127.0.0.1");
   onTestFinished(() => {
     lookup.mockRestore();

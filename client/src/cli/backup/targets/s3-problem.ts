@@ -1,6 +1,11 @@
 import { connectionFailure, connectionFault } from "../../../connection-failure.ts";
 import { silentServer } from "./s3-attempts.ts";
 
+/** Describes an answer that did not come from an S3 server, or that a proxy has cut short. */
+export function foreignAnswer(status: number | undefined): string {
+  return `the answer (${status}) is not one of S3: check the server's address, and the proxies on the way`;
+}
+
 /** Some errors of the SDK have only a name. */
 export function s3Problem(error: unknown): string {
   const { name, message } = error as Error;
@@ -14,9 +19,7 @@ export function s3Problem(error: unknown): string {
     return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";
   const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
   // The SDK adds this field to an answer that it can't parse, such as the error page of a proxy.
-  if ("$responseBodyText" in (error as Error)) {
-    return `the answer (${status}) is not one of S3: check the server's address, and the proxies on the way`;
-  }
+  if ("$responseBodyText" in (error as Error)) return foreignAnswer(status);
   const reason = connectionFailure(error as Error);
   if (reason === "" || reason === "UnknownError") {
     // Answers to HEAD requests have no text.

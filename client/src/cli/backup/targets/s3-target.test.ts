@@ -29,6 +29,8 @@ class ObjectServer {
   hasTokens = true;
   /** Whether a proxy in front of the server refuses all requests with a page of HTML. */
   isBlocked = false;
+  /** Replaces the body of each page of a list but the first. */
+  laterPages: string | undefined;
   region = "us-east-1";
   readonly #server: Server = createServer((request, response) => {
     this.#answer(request, response).catch((error) => response.destroy(error));
@@ -94,6 +96,8 @@ class ObjectServer {
     } else if (request.method === "PUT") {
       this.objects.set(pathname, body);
       response.writeHead(200, { etag: '"object"' }).end();
+    } else if (query.has("continuation-token") && this.laterPages !== undefined) {
+      response.end(this.laterPages);
     } else if (query.has("list-type")) {
       xml(`<ListBucketResult>${this.#listed(query)}</ListBucketResult>`);
     } else this.#send(pathname, request, response);
@@ -105,7 +109,7 @@ class ObjectServer {
     const matching = keys.filter((key) => key.startsWith(query.get("prefix") ?? ""));
     const at = Number(query.get("continuation-token") ?? 0);
     const key = matching[at];
-    if (key === undefined) return "";
+    if (key === undefined) return "<IsTruncated>false</IsTruncated>";
     const size = this.objects.get(`/bucket/${key}`)!.length;
     const isCut = at + 1 < matching.length;
     const next = isCut && this.hasTokens ? `<NextContinuationToken>${at + 1}</NextContinuationToken>` : "";
@@ -187,6 +191,16 @@ describe("backups in S3", () => {
     await write(Buffer.from("small"), 6);
     await expect(target.list()).rejects.toThrow("can't list s3://bucket/stores/prod/: the server sends");
   });
+
+  it.each(["", "<html><body>Back soon</body></html>", "<ListBucketResult><Name>bucket</Name>"])(
+    "are not listed in part if a proxy answers with status 200 and the body '%s'",
+    async (body) => {
+      await write(Buffer.from("small"));
+      await write(Buffer.from("small"), 6);
+      server.laterPages = body;
+      await expect(target.list()).rejects.toThrow("the answer (200) is not one of S3");
+    },
+  );
 
   it("are sent again if the server doesn't answer", async () => {
     server.silences = 1;

@@ -12,7 +12,7 @@ import { BackupError } from "../backup-error.ts";
 import { sizeText } from "../byte-progress.ts";
 import { type BackupEntry, entryFromName, isRenamed, nameOf } from "./backup-name.ts";
 import { openS3Client, type S3ClientOptions } from "./s3-client.ts";
-import { s3Problem } from "./s3-problem.ts";
+import { foreignAnswer, s3Problem } from "./s3-problem.ts";
 import { S3Upload } from "./s3-upload.ts";
 import type { BackupSink, BackupTarget } from "./target.types.ts";
 
@@ -74,7 +74,11 @@ class S3Target implements BackupTarget {
         Delimiter: "/",
         ...(token !== undefined && { ContinuationToken: token }),
       });
-      const page = await this.#request("list", () => this.#client.send(command));
+      const { $metadata, ...page } = await this.#request("list", () => this.#client.send(command));
+      // A proxy that loses its server after the header may send an empty body. The SDK takes that for the last page.
+      if (Object.values(page).every((field) => field === undefined)) {
+        throw new BackupError(`can't list ${this.name}: ${foreignAnswer($metadata.httpStatusCode)}`);
+      }
       for (const { Key = "", Size = 0 } of page.Contents ?? []) {
         const name = Key.slice(folder.length);
         const entry = entryFromName(name, Size);
