@@ -1,51 +1,39 @@
-/** Callers that cancel their calls. They write the bytes themselves (RFC 9113 §6), so that these arrive together. */
+/** Callers that cancel their calls. They write the bytes themselves, so that these arrive together on a busy machine, too. */
 import { once } from "node:events";
 import net from "node:net";
+import { FrameWriter, frameFlags, frameHeaderBytes, frameTypes, preface } from "@rstore/proto/http2/frames";
 import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import { errorCodes } from "@rstore/proto/http2/types";
 
-const types = { data: 0, headers: 1, reset: 3, settings: 4, goAway: 7 } as const;
-const flags = { endStream: 1, endHeaders: 4 } as const;
-const headerBytes = 9;
-
-function frame(type: number, flag: number, stream: number, payload: Uint8Array = Buffer.alloc(0)): Buffer {
-  const header = Buffer.alloc(headerBytes);
-  header.writeUIntBE(payload.length, 0, 3);
-  header[3] = type;
-  header[4] = flag;
-  header.writeUInt32BE(stream, 5);
-  return Buffer.concat([header, payload]);
+function opening(): Buffer {
+  const frames = new FrameWriter();
+  frames.settings([]);
+  return Buffer.concat([preface, frames.take()]);
 }
 
-const preface = Buffer.concat([Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), frame(types.settings, 0, 0)]);
-
-function requestFields(method: string, path: string, more: Record<string, string> = {}): Uint8Array {
+function requestFields(method: string, path: string, more: Record<string, string> = {}): Buffer {
   return encodeHeaders({ ":method": method, ":scheme": "http", ":path": path, ":authority": "a", ...more });
-}
-
-function reset(stream: number, code: number): Buffer {
-  return frame(types.reset, 0, stream, Buffer.from([0, 0, 0, code]));
 }
 
 /** Whether a connection still answers after many calls on it were cancelled at once. */
 export async function answersAfterCancelled(port: number, calls: number): Promise<boolean> {
   const get = requestFields("GET", "/status");
-  const frames: Buffer[] = [preface];
+  const frames = new FrameWriter();
   for (let stream = 1; stream < 2 * calls; stream += 2) {
-    frames.push(frame(types.headers, flags.endHeaders, stream, get), reset(stream, errorCodes.cancel));
+    frames.headers(0, stream, get);
+    frames.resetStream(stream, errorCodes.cancel);
   }
   const last = 2 * calls + 1;
+  frames.headers(frameFlags.endStream, last, get);
   const socket = net.connect(port, "127.0.0.1").on("error", () => {});
-  socket.write(
-    Buffer.concat([...frames, frame(types.headers, flags.endHeaders | flags.endStream, last, get)]),
-  );
+  socket.write(Buffer.concat([opening(), frames.take()]));
   let read = Buffer.alloc(0);
   try {
     for await (const chunk of socket) {
       read = Buffer.concat([read, chunk as Buffer]);
-      while (read.length >= headerBytes && read.length >= headerBytes + read.readUIntBE(0, 3)) {
-        if (read[3] === types.headers && read.readUInt32BE(5) === last) return true;
-        read = read.subarray(headerBytes + read.readUIntBE(0, 3));
+      while (read.length >= frameHeaderBytes && read.length >= frameHeaderBytes + read.readUIntBE(0, 3)) {
+        if (read[3] === frameTypes.headers && read.readUInt32BE(5) === last) return true;
+        read = read.subarray(frameHeaderBytes + read.readUIntBE(0, 3));
       }
     }
   } catch {
@@ -54,13 +42,12 @@ export async function answersAfterCancelled(port: number, calls: number): Promis
   return false;
 }
 
-/** What a caller can send to end its first call before the request is complete. */
-const endings: readonly Buffer[] = [
-  reset(1, errorCodes.cancel),
-  reset(1, errorCodes.none),
-  frame(types.goAway, 0, 0, Buffer.from([0, 0, 0, 0, 0, 0, 0, errorCodes.internal])),
-  // Only the end of the connection.
-  Buffer.alloc(0),
+/** What a caller may send before it closes the connection, while its first request is incomplete. */
+const endings: readonly ((frames: FrameWriter) => void)[] = [
+  (frames) => frames.resetStream(1, errorCodes.cancel),
+  (frames) => frames.resetStream(1, errorCodes.none),
+  (frames) => frames.goAway(0, errorCodes.internal),
+  () => {},
 ];
 
 /**
@@ -71,22 +58,23 @@ export async function cutOffCalls(
   port: number,
   path: string,
   fields: Record<string, string>,
-  body: Uint8Array = Buffer.alloc(0),
+  body?: Uint8Array,
 ): Promise<void> {
-  const call = [
-    frame(types.headers, flags.endHeaders, 1, requestFields("POST", path, fields)),
-    frame(types.data, 0, 1, body),
-  ];
-  for (const ending of endings) {
+  for (const end of endings) {
+    const frames = new FrameWriter();
+    frames.headers(0, 1, requestFields("POST", path, fields));
+    frames.frame(frameTypes.data, 0, 1, body);
+    end(frames);
+    const call = frames.take();
     // Node.js treats the first bytes of a connection differently from later ones.
     for (const isFirst of [true, false]) {
       const socket = net.connect(port, "127.0.0.1").on("error", () => {});
       const closed = new Promise((resolve) => socket.resume().once("close", resolve));
       if (!isFirst) {
-        socket.write(preface);
+        socket.write(opening());
         await once(socket, "data");
       }
-      socket.end(Buffer.concat([...(isFirst ? [preface] : []), ...call, ending]));
+      socket.end(isFirst ? Buffer.concat([opening(), call]) : call);
       await closed;
     }
   }
