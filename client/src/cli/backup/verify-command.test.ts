@@ -1,9 +1,10 @@
-import { renameSync, truncateSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { emptyTarget } from "../../testing/empty-target.ts";
 import { writeBackup } from "../../testing/write-backup.ts";
+import { FolderTarget } from "./targets/folder-target.ts";
 
 test("verify reports an increment that is missing between others", async () => {
   const { folder, target } = emptyTarget();
@@ -30,6 +31,20 @@ test("verify says what a restore gives although a backup that it does not need i
   expect(run.stdout).toContain("at revision 20");
   truncateSync(join(folder, newest!.name), 100);
   expect((await runCli(["backup", "verify", folder])).stdout).not.toContain("a restore gives");
+});
+
+test.each([
+  ["an old backup", 0, { code: 0, stdout: expect.stringMatching(/^1 backup read, .*, all intact/) }],
+  ["a backup that a restore needs", 1, { code: 1, stdout: expect.stringContaining("problems: 1") }],
+])("verify fails only for a needed backup if %s is deleted while it runs", async (_, index, expected) => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  await writeBackup(target, { afterRevision: 0, revision: 20 });
+  const entries = await target.list();
+  rmSync(join(folder, entries[index]!.name));
+  const list = vi.spyOn(FolderTarget.prototype, "list").mockResolvedValueOnce(entries);
+  onTestFinished(() => list.mockRestore());
+  expect(await runCli(["backup", "verify", folder])).toMatchObject(expected);
 });
 
 test.each(["list", "verify"])(

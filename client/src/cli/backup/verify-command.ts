@@ -36,7 +36,7 @@ export async function verifyBackups(
   const plan = planRestore(all, target.name, { clusterId: flags.cluster });
   const progress = new ByteProgress(context.io, "verifying", sizeOf(entries));
   const problems: string[] = [];
-  const damaged = new Set<BackupEntry>();
+  const damaged = new Map<BackupEntry, string>();
   if (plan.gap !== undefined) {
     problems.push(`${plan.gap} in ${target.name}: a restore ends at revision ${plan.revision}`);
   }
@@ -48,26 +48,40 @@ export async function verifyBackups(
       if (entry === plan.files.at(-1)) last = contents;
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
-      problems.push(error.message);
-      damaged.add(entry);
+      damaged.set(entry, error.message);
     }
     bytes += entry.bytes;
   }
   progress.clear();
+  // `--keep` may have deleted old backups since they were listed.
+  const unneeded = [...damaged.keys()].filter((entry) => !plan.files.includes(entry));
+  const deleted = await deletedAmong(unneeded, target);
+  for (const entry of deleted) damaged.delete(entry);
+  problems.push(...damaged.values());
+  const verified = entries.length - deleted.length;
+  bytes -= sizeOf(deleted);
   const canRestore = !plan.files.some((entry) => damaged.has(entry));
   const [, ...others] = clustersIn(all);
   if (flags.cluster === undefined && others.length > 0) {
     const message = `${target.name} also has backups of other clusters, which are verified with --cluster`;
     context.progress([message, ...others.slice(0, CLUSTERS_SHOWN)].join("\n  "));
   }
-  const report = { ...planJson(plan), leases: last.leases, verified: entries.length, bytes, problems };
+  const report = { ...planJson(plan), leases: last.leases, verified, bytes, problems };
   await context.print(report, () =>
     [
-      `${entries.length} ${plural(entries.length, "backup")} read, ${sizeText(bytes)}, ${problems.length === 0 ? "all intact" : `problems: ${problems.length}`}`,
+      `${verified} ${plural(verified, "backup")} read, ${sizeText(bytes)}, ${problems.length === 0 ? "all intact" : `problems: ${problems.length}`}`,
       ...(canRestore ? [planText(plan, last.leases)] : []),
     ].join("\n"),
   );
   if (problems.length > 0) throw new CliError(exitCodes.error, problems.join("\n"));
+}
+
+/** The backups that the target no longer lists. Empty if listing fails, so that their problems are still reported. */
+async function deletedAmong(entries: readonly BackupEntry[], target: BackupTarget): Promise<BackupEntry[]> {
+  if (entries.length === 0) return [];
+  const listed = await target.list().catch(() => entries);
+  const names = new Set(listed.map(({ name }) => name));
+  return entries.filter(({ name }) => !names.has(name));
 }
 
 /** Decodes everything in a backup. Throws a BackupError. */
