@@ -25,6 +25,7 @@ import { callKey, connectErrorFromThrown } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import type { ClientApi } from "./client-api.ts";
 import { isCompressed, messageOf, requestCompressions } from "./compression.ts";
+import { countedCodeOfAnswer } from "./counted-code.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import { connectErrorFromReplicaError, type ErrorDialect, requestTooLarge } from "./errors.ts";
 import { checkJsonWrite, writesKeys } from "./json-writes.ts";
@@ -296,7 +297,7 @@ class Exchange {
         yield chunk;
       }
       if (universal.trailer !== undefined) withPlainMessage(universal.trailer);
-      code = answerCode(universal, last);
+      code = countedCodeOfAnswer(universal, last);
     } finally {
       this.#count(code ?? this.#abandonedCode());
     }
@@ -319,21 +320,4 @@ function explainContentType(answer: UniversalServerResponse): UniversalServerRes
   const body = Buffer.from(JSON.stringify({ code: codeToString(Code.Unknown), message }));
   const header = new Headers({ "content-type": "application/json" });
   return { ...answer, header, body: createAsyncIterable([body]) };
-}
-
-/** The code that the caller reads from the response, in any of the three protocols. */
-function answerCode(universal: UniversalServerResponse, last: Uint8Array | undefined): string {
-  const contentType = universal.header?.get("content-type") ?? "";
-  if (contentType.startsWith("application/grpc")) {
-    const trailer = universal.trailer?.get("grpc-status");
-    const status = trailer ?? /grpc-status: ?(\d+)/i.exec(Buffer.from(last ?? []).toString("latin1"))?.[1];
-    return status === undefined || status === "0" ? "ok" : codeToString(Number(status));
-  }
-  if (universal.status === 200) return "ok";
-  try {
-    const { code } = JSON.parse(Buffer.from(last ?? []).toString()) as { code?: unknown };
-    return typeof code === "string" ? code : codeToString(Code.Unknown);
-  } catch {
-    return codeToString(Code.Unknown);
-  }
 }

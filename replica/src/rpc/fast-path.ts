@@ -1,7 +1,7 @@
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { toBinary } from "@bufbuild/protobuf";
 import type { ConnectError } from "@connectrpc/connect";
-import { codeToHttpStatus, codeToString } from "@connectrpc/connect/protocol-connect";
+import { codeToHttpStatus } from "@connectrpc/connect/protocol-connect";
 import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import type { HeaderFields, StreamHandler } from "@rstore/proto/http2/types";
@@ -15,6 +15,7 @@ import type { CallerSocket } from "./caller-credentials.ts";
 import type { ClientApi, HotCall } from "./client-api.ts";
 import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
+import { countedCode } from "./counted-code.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import type { ErrorDialect } from "./errors.ts";
 import { isTrailersOnly, sendTrailersOnly } from "./trailers-only.ts";
@@ -230,7 +231,7 @@ class FastCall implements StreamHandler {
 
   #fail(error: ConnectError): void {
     if (this.#closed || this.#answered) return;
-    this.#finish(codeToString(error.code));
+    this.#finish(countedCode(error));
     try {
       this.#sendError(error);
     } catch (thrown) {

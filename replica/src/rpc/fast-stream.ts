@@ -15,6 +15,7 @@ import type { CallerSocket } from "./caller-credentials.ts";
 import type { ClientApi, HotStream } from "./client-api.ts";
 import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
+import { countedCode } from "./counted-code.ts";
 import type { ErrorDialect } from "./errors.ts";
 import { RequestMessages } from "./request-messages.ts";
 import { isTrailersOnly, sendTrailersOnly } from "./trailers-only.ts";
@@ -233,7 +234,7 @@ class FastStreamCall implements StreamHandler {
   #end(error?: ConnectError): void {
     if (this.#isEnded) return;
     const { stream, protocol, context } = this.#request;
-    this.#finish(error === undefined ? "ok" : codeToString(error.code));
+    this.#finish(error === undefined ? "ok" : countedCode(error));
     const { body, trailers } = protocol.end(error);
     if (!stream.isStarted) {
       const headers = answerHeaders(protocol.headers, context.id);

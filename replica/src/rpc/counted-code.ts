@@ -1,0 +1,39 @@
+/**
+ * The code under which a call is counted and logged. It is the code that the caller reads, except for some mistakes of
+ * callers: the protocols report those as `internal` or `unknown`, which alerts take for failures of the store.
+ */
+import { Code, type ConnectError } from "@connectrpc/connect";
+import type { UniversalServerResponse } from "@connectrpc/connect/protocol";
+import { codeToString } from "@connectrpc/connect/protocol-connect";
+
+const mistake = codeToString(Code.InvalidArgument);
+/** How connect-es describes a malformed request, also with the percent-encoding of gRPC. */
+const malformedPattern = /parse( |%20)binary/;
+/** A wrong HTTP method, and a wrong content type. */
+const mistakeStatuses = new Set([405, 415]);
+
+function counted(code: string, message: string): string {
+  return code === codeToString(Code.Internal) && malformedPattern.test(message) ? mistake : code;
+}
+
+export function countedCode({ code, rawMessage }: ConnectError): string {
+  return counted(codeToString(code), rawMessage);
+}
+
+/** For a response in any of the three protocols. `last` is the last chunk of its body. */
+export function countedCodeOfAnswer(answer: UniversalServerResponse, last: Uint8Array | undefined): string {
+  const lastText = (): string => Buffer.from(last ?? []).toString();
+  if (answer.header?.get("content-type")?.startsWith("application/grpc")) {
+    const status = answer.trailer?.get("grpc-status") ?? /grpc-status: ?(\d+)/i.exec(lastText())?.[1];
+    if (status === undefined || status === "0") return "ok";
+    return counted(codeToString(Number(status)), answer.trailer?.get("grpc-message") ?? lastText());
+  }
+  if (answer.status === 200) return "ok";
+  if (mistakeStatuses.has(answer.status)) return mistake;
+  try {
+    const { code } = JSON.parse(lastText()) as { code?: unknown };
+    return typeof code === "string" ? counted(code, lastText()) : codeToString(Code.Unknown);
+  } catch {
+    return codeToString(Code.Unknown);
+  }
+}
