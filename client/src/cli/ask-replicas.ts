@@ -112,8 +112,8 @@ export async function statusForCheck(
 }
 
 /**
- * The status of several replicas. Each gets `silentMs`. The wait is doubled and repeated until the command's timeout, as
- * long as no replica has answered clearly faster: all of them may be far away, or about to start.
+ * The status of several replicas. A silent one gets `silentMs`. Until any replica has answered in clearly less time, all
+ * may be far away or about to start, so ever longer attempts follow until the command's timeout.
  */
 export async function eachStatus(
   context: CommandContext,
@@ -124,26 +124,22 @@ export async function eachStatus(
   let fastestMs = Number.POSITIVE_INFINITY;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
     let isTimeOver = false;
+    let lastAttemptMs = 0;
     const ask = async (attemptMs: number): Promise<EndpointResult<ReplicaStatus>> => {
       const askedMs = performance.now();
       const leftMs = Math.max(1, beganMs + timeout - askedMs);
       isTimeOver = leftMs <= attemptMs;
+      lastAttemptMs = attemptMs;
       const asked = await askStatus(context, endpoint, Math.min(leftMs, attemptMs));
       // An answer without a user has waited for the login first, so its time says nothing about the distance.
       const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
       if (asked.result !== undefined) fastestMs = Math.min(fastestMs, tookMs);
       return asked;
     };
-    let waitMs = silentMs(context);
-    let asked = await askAgainIfSilent(ask, silentMinMs, waitMs);
-    while (
-      exitCodeFrom(asked.error) === exitCodes.unavailable &&
-      !isTimeOver &&
-      waitMs < fastestMs + laterMs
-    ) {
-      waitMs *= 2;
-      asked = await ask(waitMs);
-    }
+    const needsMoreTime = ({ error }: EndpointResult<unknown>): boolean =>
+      exitCodeFrom(error) === exitCodes.unavailable && !isTimeOver && lastAttemptMs < fastestMs + laterMs;
+    let asked = await askAgainIfSilent(ask, silentMinMs, silentMs(context));
+    while (needsMoreTime(asked)) asked = await ask(Math.max(2 * lastAttemptMs, silentMs(context)));
     if (asked.error === undefined) return asked;
     const time = isTimeOver ? timeoutText(timeout) : `within ${Math.round(performance.now() - beganMs)} ms`;
     return { ...asked, error: withWholeTime(asked.error, time) };

@@ -1,9 +1,10 @@
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { farUrlOf, replica } from "../testing/client-harness.ts";
 import { type FakeReplica, wireError } from "../testing/fake-replica.ts";
+import { TcpProxy } from "../testing/tcp-proxy.ts";
 
 /** A replica that lists itself as the only member, or the replica at `memberUrl`. */
 async function replicaOf(clusterId: bigint, memberUrl?: string): Promise<FakeReplica> {
@@ -137,4 +138,11 @@ test("version names an unusable token file", async () => {
   const { url } = await replicaOf(0xc1n);
   const run = await runCli(["--endpoints", url, "--token-file", "/dev/null", "version"]);
   expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("/dev/null is empty") });
+});
+
+test("status waits longer than a quarter of the timeout while no replica has answered", async () => {
+  const proxy = await new TcpProxy((await replicaOf(1n)).url, { handshakeMs: 2_200 }).start();
+  onTestFinished(() => proxy.stop());
+  const run = await runCli(["--endpoints", proxy.url, "--timeout", "8s", "status", "--only"]);
+  expect(run).toMatchObject({ code: 0 });
 });
