@@ -201,6 +201,7 @@ class Http2PeerServer implements PeerServer {
     session.on("stream", (stream, headers, _flags, rawHeaders) => {
       // The event "close" follows every error. An error without a listener would end the replica.
       stream.on("error", () => {});
+      // A response would throw, and a part of the request would be taken for all of it (C10).
       if (isOver(stream)) return void stream.destroy();
       if (this.#servePeer(stream, connection, headers)) return;
       calls += 1;
@@ -208,8 +209,6 @@ class Http2PeerServer implements PeerServer {
         calls -= 1;
       });
       const request = new http2.Http2ServerRequest(stream, headers, {}, rawHeaders);
-      // Node.js would end the request normally, and the part that has arrived would be taken for all of it.
-      request.once("aborted", () => request.destroy());
       this.#serve(request, new http2.Http2ServerResponse(stream), caller);
     });
     const unwatch = this.#peers.watch(

@@ -76,7 +76,7 @@ export function leaveSession(connection: PeerSession, graceMs: number, clock: Tr
 }
 
 /**
- * Whether a call has ended. A response to it would throw. Node.js also reports calls that have already ended, if it has
+ * Whether a call has ended. Node.js also reports calls that have already ended, if it has
  * read their start and their end at once.
  */
 export function isOver(stream: http2.Http2Stream): boolean {

@@ -66,10 +66,7 @@ export function acceptUnary<Request, Response>(
 ): void {
   const reader = accept(new AnsweringChannel(stream, connection, method.response));
   const request = new Body(stream, reader, (error) => reader.unreadable(error));
-  stream.once("end", () => {
-    // The request of a cancelled call also ends, and may be incomplete.
-    if (!isOver(stream)) request.deliver(method.request);
-  });
+  stream.once("end", () => request.deliver(method.request));
   stream.once("close", () => reader.closed(unreachable(undefined)));
 }
 
