@@ -82,6 +82,21 @@ it("a store that has lost its status keeps the image of its running pods in each
   }
 });
 
+it("a reconcile deletes a pod that was copied from another namespace", async () => {
+  const { client, read, turn } = await createWorld();
+  const { template } = buildPodTemplate({ ...storeFrom(resource), namespace: "original" }, "rstore:0.2.0");
+  await client.create<V1Pod>({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...template.metadata, name: "demo-0", namespace: "shop", uid: "u-2" },
+    spec: template.spec!,
+  });
+  // The first reconcile creates the StatefulSet.
+  await turn();
+  await turn();
+  expect(read("Pod", "demo-0")).toBeUndefined();
+});
+
 it("a store that can't be observed is written once, even if the next error is another one", async () => {
   const { client, turn } = await createWorld();
   const writes: string[] = [];
