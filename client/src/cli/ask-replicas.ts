@@ -112,8 +112,8 @@ export async function statusForCheck(
 }
 
 /**
- * The status of several replicas. A silent one gets `silentMs`. Until any replica has answered in clearly less time, all
- * may be far away or about to start, so ever longer attempts follow until the command's timeout.
+ * The status of several replicas. A silent one gets `silentMs`. If none answers clearly faster than that, all may be far
+ * away or about to start. Longer attempts then follow, up to the command's timeout.
  */
 export async function eachStatus(
   context: CommandContext,

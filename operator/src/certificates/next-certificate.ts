@@ -36,7 +36,7 @@ export async function nextMemberCertificate(
   present: Certified | undefined,
   { authority, nowMs, hosts, issue, isConfirmed }: MemberParts,
 ): Promise<Certified> {
-  // A certificate for other hosts was copied from another store, whose members must not accept those of this one.
+  // A certificate for other hosts was copied from another store. It is replaced at once, since that store accepts it.
   if (!isUsable(present, nowMs) || !isValidForHosts(present.cert, hosts))
     return { ...(await issue()), ca: authority };
   const isOwn = isIssuedBy(present.cert, authority);

@@ -75,10 +75,7 @@ export function leaveSession(connection: PeerSession, graceMs: number, clock: Tr
   session.close();
 }
 
-/**
- * Whether a call has ended. Node.js also reports calls that have already ended, if it has
- * read their start and their end at once.
- */
+/** Whether a call has ended. It may have ended before Node.js reports it, if its start and its end were read at once. */
 export function isOver(stream: http2.Http2Stream): boolean {
   return stream.closed || stream.destroyed;
 }
