@@ -30,6 +30,11 @@ export class LossLedger {
     return this.#lost.has(member);
   }
 
+  /** Whether a member may need the state of another one, because it is lost or its store is damaged. */
+  lacksState(member: MemberId): boolean {
+    return this.#lost.has(member) || this.#damagedStores.has(member);
+  }
+
   get lost(): readonly MemberId[] {
     return [...this.#lost];
   }
@@ -87,7 +92,7 @@ export class LossLedger {
   }
 
   #counts(member: MemberId): boolean {
-    return this.#lost.has(member) || this.#damagedStores.has(member) || this.#atRisk.has(member);
+    return this.lacksState(member) || this.#atRisk.has(member);
   }
 }
 

@@ -166,7 +166,7 @@ export class MembershipAdministrator {
   ): Promise<unknown> {
     const voters = target.filter(({ kind }) => kind === "voter");
     if (voters.length === 0) throw new Error("no voter would be left");
-    const lost = voters.filter(({ id }) => this.#parts.losses.isLost(id));
+    const lost = voters.filter(({ id }) => this.#parts.losses.lacksState(id));
     if (lost.length > minorityOf(voters.length)) throw new Error("too many of its voters are lost");
     return replica.changeMembership(configurationIndex, target, { deadlineMs });
   }
