@@ -34,7 +34,7 @@ it(
         return new HastyCaller(run * callersPerRun + at, paths).call(port);
       });
       await Promise.all(callers);
-      // The next callers must not overtake the replica.
+      // Waits for the replica, so that new connections do not pile up.
       await replica.ready();
     }
     await eventually("no call is in progress", async () => {

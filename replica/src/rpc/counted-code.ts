@@ -9,7 +9,7 @@ import { codeToString } from "@connectrpc/connect/protocol-connect";
 const mistake = codeToString(Code.InvalidArgument);
 /** How connect-es describes a malformed request, also with the percent-encoding of gRPC. */
 const malformedPattern = /parse( |%20)binary/;
-/** A wrong HTTP method, and a wrong content type. */
+/** The HTTP statuses for a wrong method and a wrong content type. */
 const mistakeStatuses = new Set([405, 415]);
 
 function counted(code: string, message: string): string {

@@ -100,8 +100,9 @@ export class DurableView {
   }
 
   clusterVersion(): number {
-    const ofStore = this.#file("store/data.mdb")?.durableTables();
-    let newest = Math.max(FIRST_CLUSTER_VERSION, (ofStore && readStoreMeta(ofStore)?.clusterVersion) ?? 0);
+    // If only the process has crashed, the next one also finds a snapshot whose new name is not durable yet.
+    const stores = [this.#node("store/data.mdb"), this.#state.tree.find(`${dataDirectory}/store/data.mdb`)];
+    let newest = Math.max(FIRST_CLUSTER_VERSION, ...stores.map(clusterVersionOfStore));
     const { firstIndex, lastIndex } = this.log() ?? { firstIndex: 1n, lastIndex: 0n };
     for (let index = firstIndex; index <= lastIndex; index++) {
       const entry = this.entry(index);
@@ -180,6 +181,11 @@ function stateOf(identity: StorageIdentity, bounds: LogBounds): DurableLogState 
     lastIndex,
     lastTerm,
   };
+}
+
+function clusterVersionOfStore(file: Node | undefined): number {
+  const tables = file instanceof SimFile ? file.durableTables() : undefined;
+  return (tables && readStoreMeta(tables)?.clusterVersion) ?? 0;
 }
 
 function readApplied(tables: TableSet): bigint | undefined {

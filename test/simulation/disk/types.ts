@@ -64,7 +64,7 @@ export interface SimDisk {
   durableEntry(index: bigint): Entry | undefined;
   /** The durable applied index of the store; 0n while the store is lost. */
   durableApplied(): bigint;
-  /** The newest cluster version that the durable log or store contains. */
+  /** The newest cluster version in the log or store that the next start may find. */
   durableClusterVersion(): number;
   /** The store's file is missing, empty, damaged or marked as damaged, so the next start sets it aside. */
   isStoreLost(): boolean;
