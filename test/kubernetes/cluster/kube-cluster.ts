@@ -24,6 +24,9 @@ export class KubeCluster {
     plurals: { [kind]: plural },
   });
 
+  /** When a test last deleted the operator, by `performance.now()`. */
+  operatorDeletedMs = Number.NEGATIVE_INFINITY;
+
   async helm(...args: readonly string[]): Promise<string> {
     const { stdout } = await exec("helm", [...args], { maxBuffer: 16 * 1024 * 1024 });
     return stdout;
@@ -74,6 +77,7 @@ export class KubeCluster {
       ...["delete", "pod", "-n", operatorNamespace, "--wait=false", "--ignore-not-found"],
       ...which,
     );
+    this.operatorDeletedMs = performance.now();
   }
 
   /**

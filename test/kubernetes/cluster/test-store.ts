@@ -137,20 +137,32 @@ export class TestStore {
     });
   }
 
-  /** Fails with the status of the store at the deadline. */
+  /**
+   * Fails with the state of the store at the deadline. The time starts again when a test beside this one deletes the
+   * operator, because a new operator waits anew before it gives up on a silent pod.
+   */
   async eventually<T>(
     what: string,
     probe: () => Promise<T | undefined | false>,
     timeoutMs = settleMs,
   ): Promise<T> {
-    try {
-      return await eventually(`${this.namespace}: ${what}`, probe, { timeoutMs, intervalMs: 400 });
-    } catch (error) {
-      const { status } = await this.read();
-      throw new Error(`${(error as Error).message}\n${JSON.stringify(status, undefined, 1)}`, {
-        cause: error,
-      });
+    for (let leftMs = timeoutMs; ; ) {
+      try {
+        return await eventually(`${this.namespace}: ${what}`, probe, { timeoutMs: leftMs, intervalMs: 400 });
+      } catch (error) {
+        leftMs = Math.round(this.cluster.operatorDeletedMs + timeoutMs - performance.now());
+        if (leftMs <= 0)
+          throw new Error(`${(error as Error).message}\n${await this.#state()}`, { cause: error });
+      }
     }
+  }
+
+  /** The status, the pods and the events. */
+  async #state(): Promise<string> {
+    const get = (...args: string[]) => this.cluster.kubectl.run("get", ...args, "-n", this.namespace);
+    const { status } = await this.read();
+    const tables = await Promise.all([get("pods", "-o", "wide"), get("events", "--sort-by=.lastTimestamp")]);
+    return [JSON.stringify(status, undefined, 1), ...tables].join("\n");
   }
 }
 
