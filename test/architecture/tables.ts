@@ -121,7 +121,7 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/storage/system",
-    imports: [...boundary, "proto/src/program"],
+    imports: [...boundary, "proto/src/program", "proto/src/words"],
     types: ["replica/src/storage"],
   },
   {

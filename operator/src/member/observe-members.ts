@@ -2,6 +2,7 @@ import type { ListMembersResponse } from "@rstore/proto/rstore/v1/cluster";
 import { MemberKind as WireKind } from "@rstore/proto/rstore/v1/cluster";
 import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { Configuration, ConfiguredMember, LogEnd, MemberKind, Report } from "../plan/observation.ts";
 import { hasCaughtUp, type Progress } from "./has-caught-up.ts";
@@ -82,23 +83,23 @@ function logEndOf(status: StatusResponse | undefined): LogEnd | undefined {
 /** A full disk is reported as a problem. The replica alone knows its limit, which depends on the disk's size. */
 function fullnessOf(status: StatusResponse | undefined): "quota" | "disk" | undefined {
   if (status === undefined) return undefined;
-  if (status.problems.some((problem) => /\bdisk is (?:almost )?full\b/.test(problem))) return "disk";
+  if (hasProblem(status, "diskAlmostFull")) return "disk";
   const { storeBytesQuota, storeBytesUsed } = status;
   return storeBytesQuota > 0n && storeBytesUsed >= storeBytesQuota ? "quota" : undefined;
 }
 
 /** A stalled disk is reported as a problem, too. */
 function isDiskStalled(status: StatusResponse | undefined): boolean {
-  return hasProblem(status, "has not completed a write");
+  return hasProblem(status, "diskStalled");
 }
 
 function directoryProblemOf(status: StatusResponse | undefined): "lost" | "denied" | undefined {
-  if (hasProblem(status, "was deleted, unmounted or replaced")) return "lost";
-  return hasProblem(status, "may no longer write to") ? "denied" : undefined;
+  if (hasProblem(status, "directoryLost")) return "lost";
+  return hasProblem(status, "directoryDenied") ? "denied" : undefined;
 }
 
-function hasProblem(status: StatusResponse | undefined, text: string): boolean {
-  return status?.problems.some((problem) => problem.includes(text)) === true;
+function hasProblem(status: StatusResponse | undefined, kind: keyof typeof problemPhrases): boolean {
+  return status?.problems.some((problem) => problem.includes(problemPhrases[kind])) === true;
 }
 
 /**

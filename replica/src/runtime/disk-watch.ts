@@ -1,3 +1,4 @@
+import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
 import type { DiskReport, DiskSpace } from "../storage/disk-space.ts";
 import { ReplicaError } from "./replica-api.ts";
@@ -45,8 +46,8 @@ export class DiskWatch {
       return "the store has reached its quota (--quota-bytes): delete keys and compact, or raise it";
     }
     return deletesHelp
-      ? "the disk is almost full: delete keys and compact, or enlarge the disk"
-      : "the disk is almost full with other files: remove some of them, or enlarge the disk";
+      ? `the ${problemPhrases.diskAlmostFull}: delete keys and compact, or enlarge the disk`
+      : `the ${problemPhrases.diskAlmostFull} with other files: remove some of them, or enlarge the disk`;
   }
 
   /** The error for a put while there is no room. */

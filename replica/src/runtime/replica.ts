@@ -1,4 +1,5 @@
 import { formatId } from "@rstore/proto/words/ids";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { type AccessState, REPLICA } from "../apply/access-state.ts";
 import type { TxnOperation, WriteOperation, WriteRefusal } from "../apply/operation.ts";
 import { isKnownToAll, neededVersion } from "../apply/operation-version.ts";
@@ -164,7 +165,7 @@ export class Replica implements ReplicaApi, StateReads {
     const advice = this.#parts.waitsForFiles?.()
       ? "too many files are open. Raise the limit of open files, or lower --connections-max"
       : FAILED_DISK_ADVICE;
-    return `this member has not completed a write for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
+    return `this member ${problemPhrases.diskStalled} for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
   }
 
   #notServing(cuts: Cuts): readonly string[] {

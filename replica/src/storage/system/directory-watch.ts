@@ -1,5 +1,6 @@
 import type { BigIntStats } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Layout } from "../layout.ts";
 
 const CHECK_EVERY_MS = 5000;
@@ -43,16 +44,15 @@ export class DirectoryWatch {
     return this.#denied === undefined;
   }
 
-  /** The operator recognizes these texts. */
   problems(): readonly string[] {
     if (!this.#isInPlace) {
       return [
-        `${this.#layout.directory} was deleted, unmounted or replaced, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create" before you stop any of them`,
+        `${this.#layout.directory} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create" before you stop any of them`,
       ];
     }
     if (this.#denied === undefined) return [];
     return [
-      `the replica may no longer write to ${this.#denied}, so it may end at any time and fail to start: give the data directory and all its files back to its user (chown -R), with permission to write`,
+      `the replica ${problemPhrases.directoryDenied} ${this.#denied}, so it may end at any time and fail to start: give the data directory and all its files back to its user (chown -R), with permission to write`,
     ];
   }
 

@@ -1,0 +1,10 @@
+/**
+ * Phrases by which the operator recognizes problems in the status of a replica. They must not change, because the two
+ * may run different versions.
+ */
+export const problemPhrases = {
+  diskAlmostFull: "disk is almost full",
+  diskStalled: "has not completed a write",
+  directoryLost: "was deleted, unmounted or replaced",
+  directoryDenied: "may no longer write to",
+} as const;
