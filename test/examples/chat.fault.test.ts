@@ -8,6 +8,7 @@ import { eventually } from "../cluster/eventually.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { launchBrowser, missingChromium } from "../console/browser.ts";
 import { faintTexts } from "../console/text-contrast.ts";
+import { HastyCaller } from "../process/hasty-caller.ts";
 import { ChatPage, password } from "./chat-page.ts";
 import { ChatServer } from "./chat-server.ts";
 
@@ -326,6 +327,19 @@ describe("examples/chat", () => {
       expect(codes).toContain(Code.ResourceExhausted);
       await ian.signOut({});
       expect(await codeOf(ian.getHistory({ partner: "gil" }))).toBe(Code.Unauthenticated);
+    });
+
+    it("keeps running whenever its callers disconnect (C10)", async () => {
+      const other = await ChatServer.start(cluster());
+      const port = Number(new URL(other.url).port);
+      const paths = ["/", ...ChatService.methods.map(({ name }) => `/${ChatService.typeName}/${name}`)];
+      for (let first = 0; first < 1_000; first += 50) {
+        await Promise.all(
+          Array.from({ length: 50 }, (_, at) => new HastyCaller(first + at, paths).call(port)),
+        );
+        expect((await fetch(other.url, { method: "OPTIONS" })).status).toBe(204);
+      }
+      expect(await other.stop()).toBe(0);
     });
 
     it("ends when it is told to, and takes itself off the list of servers", async () => {
