@@ -88,11 +88,11 @@ export function silentMs({ options: { timeout } }: CommandContext): number {
  * Gives a silent replica `waitMs`, and one that is down only `firstMs`. A single long attempt would not do, because the
  * client repeats a refused connection until its time is over.
  */
-async function askAgainIfSilent<T>(
-  ask: (timeoutMs: number) => Promise<EndpointResult<T>>,
+async function askAgainIfSilent<R extends EndpointResult<unknown>>(
+  ask: (timeoutMs: number) => Promise<R>,
   firstMs: number,
   waitMs: number,
-): Promise<EndpointResult<T>> {
+): Promise<R> {
   const first = await ask(Math.min(firstMs, waitMs));
   return first.error?.reason === "deadline-exceeded" && waitMs > firstMs ? ask(waitMs) : first;
 }
@@ -111,6 +111,12 @@ export async function statusForCheck(
   return (await askAgainIfSilent(ask, refusalMs, waitMs)).result;
 }
 
+interface StatusAttempt extends EndpointResult<ReplicaStatus> {
+  readonly allowedMs: number;
+  /** The attempt had all the time that the command had left. */
+  readonly isLast: boolean;
+}
+
 /**
  * The status of several replicas. A silent one gets `silentMs`. If none answers clearly faster than that, all may be far
  * away or about to start. Longer attempts then follow, up to the command's timeout.
@@ -122,26 +128,24 @@ export async function eachStatus(
   const { timeout } = context.options;
   const beganMs = performance.now();
   let fastestMs = Number.POSITIVE_INFINITY;
+  const attempt = async (endpoint: string, allowedMs: number): Promise<StatusAttempt> => {
+    const askedMs = performance.now();
+    const leftMs = Math.max(1, beganMs + timeout - askedMs);
+    const asked = await askStatus(context, endpoint, Math.min(leftMs, allowedMs));
+    // An answer without a user has waited for the login first, so its time says nothing about the distance.
+    const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
+    if (asked.result !== undefined) fastestMs = Math.min(fastestMs, tookMs);
+    return { ...asked, allowedMs, isLast: leftMs <= allowedMs };
+  };
+  const needsMoreTime = ({ error, allowedMs, isLast }: StatusAttempt): boolean =>
+    exitCodeFrom(error) === exitCodes.unavailable && !isLast && allowedMs < fastestMs + laterMs;
   const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    let isTimeOver = false;
-    let lastAttemptMs = 0;
-    const ask = async (attemptMs: number): Promise<EndpointResult<ReplicaStatus>> => {
-      const askedMs = performance.now();
-      const leftMs = Math.max(1, beganMs + timeout - askedMs);
-      isTimeOver = leftMs <= attemptMs;
-      lastAttemptMs = attemptMs;
-      const asked = await askStatus(context, endpoint, Math.min(leftMs, attemptMs));
-      // An answer without a user has waited for the login first, so its time says nothing about the distance.
-      const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
-      if (asked.result !== undefined) fastestMs = Math.min(fastestMs, tookMs);
-      return asked;
-    };
-    const needsMoreTime = ({ error }: EndpointResult<unknown>): boolean =>
-      exitCodeFrom(error) === exitCodes.unavailable && !isTimeOver && lastAttemptMs < fastestMs + laterMs;
-    let asked = await askAgainIfSilent(ask, silentMinMs, silentMs(context));
-    while (needsMoreTime(asked)) asked = await ask(Math.max(2 * lastAttemptMs, silentMs(context)));
+    const waitMs = silentMs(context);
+    let newest = await askAgainIfSilent((ms) => attempt(endpoint, ms), silentMinMs, waitMs);
+    while (needsMoreTime(newest)) newest = await attempt(endpoint, Math.max(2 * newest.allowedMs, waitMs));
+    const { allowedMs: _, isLast, ...asked } = newest;
     if (asked.error === undefined) return asked;
-    const time = isTimeOver ? timeoutText(timeout) : `within ${Math.round(performance.now() - beganMs)} ms`;
+    const time = isLast ? timeoutText(timeout) : `within ${Math.round(performance.now() - beganMs)} ms`;
     return { ...asked, error: withWholeTime(asked.error, time) };
   };
   return Promise.all(endpoints.map(one));
