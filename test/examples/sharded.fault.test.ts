@@ -166,7 +166,7 @@ describe("examples/sharded", () => {
     expect(ofAnotherMap.problem).toContain("refuses shards");
   });
 
-  it("reports a store that does not answer before it has tried all shards", async () => {
+  it("reports a silent store after its first shard, without waiting for all the others", async () => {
     const keys = store().client().prefix("silent/");
     await keys.put("stores", "http://silent");
     let calls = 0;

@@ -4,7 +4,7 @@ import { type CallOptions, ReplicaError, type RpcLimits } from "../runtime/repli
 import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission.ts";
 import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
-import { deadlineFrom } from "./deadline.ts";
+import { codeOfAbandoned, deadlineFrom } from "./deadline.ts";
 import { requestTooLarge } from "./errors.ts";
 import {
   abortRequest,
@@ -99,7 +99,9 @@ async function run(
   try {
     return { answer: await method.run(plain), code: "ok" };
   } catch (refusal) {
-    if (refusal instanceof CallerLeft) return { answer: { status: 499, body: "" }, code: "canceled" };
+    if (refusal instanceof CallerLeft) {
+      return { answer: { status: 499, body: "" }, code: codeOfAbandoned(0, undefined) };
+    }
     return { ...method.refuse(refusal, to), refusal };
   }
 }

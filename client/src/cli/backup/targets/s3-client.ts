@@ -105,7 +105,7 @@ function agentFor(endpoint: string | undefined, bundle: string | undefined): Age
   return endpoint !== undefined && new URL(endpoint).hostname.endsWith(".") ? new NamingAgent() : undefined;
 }
 
-/** Names the server without the final dot of its host. */
+/** Sends the TLS server name without a final dot, which TLS does not allow. */
 class NamingAgent extends Agent {
   override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
     return super.createConnection({ ...options, servername: serverNameOf(options.host ?? "") }, callback);

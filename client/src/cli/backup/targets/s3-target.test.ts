@@ -29,7 +29,7 @@ class ObjectServer {
   hasTokens = true;
   /** Whether a proxy in front of the server refuses all requests with a page of HTML. */
   isBlocked = false;
-  /** Replaces the body of each page of a list but the first. */
+  /** If set, the server sends this body for every page of a listing after the first. */
   laterPages: string | undefined;
   region = "us-east-1";
   readonly #server: Server = createServer((request, response) => {
