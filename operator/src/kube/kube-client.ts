@@ -304,13 +304,25 @@ function configurationOf(config: KubeConfig, callTimeoutMs: number): Configurati
   if (server === undefined) throw new Error("the kubeconfig names no cluster");
   let pool: ReturnType<RequestContext["getDispatcher"]>;
   let pooledMs = Number.NEGATIVE_INFINITY;
+  let answers = 0;
+  const deadline = (): AbortSignal => {
+    const controller = new AbortController();
+    const answersBefore = answers;
+    setTimeout(() => {
+      // A load balancer may have dropped the connection without notice. With HTTP/2 all calls would go on using it.
+      if (answers === answersBefore) pooledMs = Number.NEGATIVE_INFINITY;
+      // The library writes to the message of this error. That of `AbortSignal.timeout` is read-only.
+      controller.abort(new Error(`no answer of the API server within ${callTimeoutMs} ms`));
+    }, callTimeoutMs).unref();
+    return controller.signal;
+  };
   return createConfiguration({
     baseServer: new ServerConfiguration(server, {}),
     authMethods: { default: config },
     promiseMiddleware: [
       {
         async pre(request) {
-          request.setSignal(AbortSignal.timeout(callTimeoutMs));
+          request.setSignal(deadline());
           if (performance.now() - pooledMs > CONNECTIONS_MS) {
             pool = request.getDispatcher();
             pooledMs = performance.now();
@@ -318,7 +330,10 @@ function configurationOf(config: KubeConfig, callTimeoutMs: number): Configurati
           if (pool !== undefined) request.setDispatcher(pool);
           return request;
         },
-        post: async (response) => response,
+        async post(response) {
+          answers += 1;
+          return response;
+        },
       },
     ],
   });

@@ -38,13 +38,19 @@ export function isKubeError(error: unknown, code: KubeErrorCode): boolean {
 /** @param what the call, for the message: "apply StatefulSet ns/name" */
 export function kubeErrorFrom(error: unknown, what: string): KubeError {
   if (error instanceof KubeError) return error;
-  if (!(error instanceof ApiException)) {
-    const message = error instanceof Error ? error.message : String(error);
-    return new KubeError("unavailable", `${what}: ${message}`, { cause: error });
-  }
+  if (!(error instanceof ApiException))
+    return new KubeError("unavailable", `${what}: ${messageWithCauses(error)}`, { cause: error });
   const status = statusOf(error.body);
   const message = `${what}: ${status.message ?? `HTTP ${error.code}`}`;
   return new KubeError(codeOf(error.code, status), message, { status: error.code, cause: error });
+}
+
+/** Errors of `fetch` only say "fetch failed" or "terminated". Their cause names the refused connection or certificate. */
+export function messageWithCauses(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(messageWithCauses).join(", ");
+  if (!(error instanceof Error)) return String(error);
+  const isComplete = error instanceof KubeError || error.cause === undefined;
+  return isComplete ? error.message : `${error.message}: ${messageWithCauses(error.cause)}`;
 }
 
 function codeOf(status: number, { message, reason, details }: Status): KubeErrorCode {

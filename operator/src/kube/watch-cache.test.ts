@@ -125,6 +125,7 @@ describe("contact with the API server", () => {
     await pauses(growing.length);
     expect(nowMs).toBeGreaterThan(60_000);
     expect(of.lastContactMs).toBe(0);
+    expect(interruptions[0]).toMatch(/other side closed|ECONNRESET|ECONNREFUSED/);
   });
 
   it.each([403, 404, 410, 500])(

@@ -1,6 +1,6 @@
 import { type KubeConfig, type KubernetesObject, ListWatch } from "@kubernetes/client-node";
 import type { Kind, KubeClient, ListOptions } from "./kube-client.ts";
-import { KubeError } from "./kube-error.ts";
+import { KubeError, messageWithCauses } from "./kube-error.ts";
 import { ReportingWatch } from "./reporting-watch.ts";
 import type { QueueClock } from "./work-queue.ts";
 
@@ -106,7 +106,7 @@ export class WatchCache<T extends KubernetesObject> {
   #restart(error: unknown): void {
     if (this.#stopped) return;
     const { kind, clock, interrupted } = this.#options;
-    interrupted(kind.kind, String((error as Error)?.message ?? error));
+    interrupted(kind.kind, messageWithCauses(error));
     const delayMs = this.#restartMs;
     this.#restartMs = Math.min(RESTART_MAX_MS, delayMs * 2);
     this.#cancel();
