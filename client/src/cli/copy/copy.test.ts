@@ -258,6 +258,7 @@ describe("an import", () => {
     ["{", "line 2: begins an object of several lines"],
     ['{"key":"YQ==","mod_revision":2,"value":"MQ=="}', "line 2: is a single key of etcd"],
     ['{"key":"a"}', 'line 2: has no "value"'],
+    ['{"key":"a","value":null}', 'line 2: has the "value" null: write an empty value as ""'],
     ['{"key":"a","value":7}', 'line 2: has a "value" that is not a string'],
     ['{"key":"a","value":"?","encoding":"base64"}', 'line 2: has a "value" that is not base64'],
     ['{"key":"a","value":"x","encoding":"latin1"}', 'line 2: has the encoding "latin1"'],

@@ -56,7 +56,7 @@ export function parseExportLine(text: string): ExportLine | string {
   if (isObject(value.header) && Object.keys(value).length === 1) return etcdKeys([]);
   // `jq '.kvs[]'` leaves base64, unless a further filter decodes it. The text does not show which.
   if (value.mod_revision !== undefined && value.encoding === undefined) {
-    return 'is a single key of etcd, which may be base64: import the whole output of etcdctl, with its "kvs". If you have decoded the keys, keep only "key" and "value"';
+    return 'is a single key of etcd, which may be base64: import the whole output of etcdctl, with its "kvs". If you have decoded both "key" and "value", keep only these two';
   }
   // Only Consul's keys have flags. It encodes their values as base64 without saying so.
   const key = keyFrom(value.flags === undefined ? value : { ...value, encoding: "base64" });
@@ -91,6 +91,8 @@ function bytesOf(
 ): Uint8Array | string {
   const { [name]: text, [encodingName]: encoding = "utf8" } = line;
   if (text === undefined) return `has no "${name}": write keys as {"key":"color","value":"green"}`;
+  // jq prints null for a missing field, and etcdctl leaves out empty values.
+  if (text === null && name === "value") return 'has the "value" null: write an empty value as ""';
   if (typeof text !== "string") return `has a "${name}" that is not a string: put it in quotes`;
   if (!encodings.includes(encoding as Encoding)) {
     return `has the ${encodingName} "${encoding}": use ${encodings.join(", ")}`;
