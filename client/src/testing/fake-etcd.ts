@@ -79,7 +79,7 @@ export class FakeEtcd {
     this.#events.push({ type, kv: { ...kv, modRevision: this.revision + 1n } });
   }
 
-  async #range({ key, rangeEnd, revision, limit }: RangeRequest) {
+  async #range({ key, rangeEnd, revision, limit, keysOnly }: RangeRequest) {
     await this.onRange({ key, rangeEnd, revision, limit } as RangeRequest);
     const header = { revision: this.revision };
     if (revision !== 0n && revision < this.compacted) {
@@ -96,7 +96,9 @@ export class FakeEtcd {
     const all = [...keys.values()]
       .filter((kv) => Buffer.compare(kv.key, first!) >= 0 && (isToEnd || Buffer.compare(kv.key, end!) < 0))
       .sort((a, b) => Buffer.compare(a.key, b.key));
-    const kvs = limit === 0n ? all : all.slice(0, Number(limit));
+    const page = limit === 0n ? all : all.slice(0, Number(limit));
+    // etcd 3.7 leaves out the leases with the values.
+    const kvs = keysOnly ? page.map((kv) => ({ ...kv, value: new Uint8Array(0), lease: 0n })) : page;
     return { header, kvs, more: kvs.length < all.length, count: BigInt(all.length) };
   }
 

@@ -28,6 +28,12 @@ export interface StoredKey extends EtcdKey {
   readonly modRevision: bigint;
 }
 
+/** Adjacent keys, without the imported prefix. */
+interface KeyRun {
+  readonly first: Uint8Array;
+  readonly last: Uint8Array;
+}
+
 /** Reads the keys of an etcd that begin with a prefix. */
 export class EtcdRange {
   readonly client: EtcdClient;
@@ -57,12 +63,16 @@ export class EtcdRange {
     return answer.header!.revision;
   }
 
-  /** Yields all keys at a revision in ascending order. `counted` gets their number first. Throws CompactedError. */
+  /**
+   * Yields all keys at a revision in ascending order. `counted` gets their number first. With `keysOnly`, etcd 3.7 leaves
+   * out the leases, too. Throws CompactedError.
+   */
   async *keys(
     revision: bigint,
     { keysOnly = false, counted }: { readonly keysOnly?: boolean; readonly counted?: (keys: number) => void },
+    bounds = this.bounds,
   ): AsyncGenerator<StoredKey, void, undefined> {
-    let { key, rangeEnd } = this.bounds;
+    let { key, rangeEnd } = bounds;
     let limit = pageFirstKeys;
     let isFirst = true;
     for (;;) {
@@ -77,12 +87,34 @@ export class EtcdRange {
     }
   }
 
-  /** Yields the keys that differ between two revisions, without values. Throws CompactedError. */
+  /**
+   * Yields the keys that differ between two revisions. Only the deleted keys are read with their values and leases, in one
+   * range for adjacent keys. Throws CompactedError.
+   */
   async *changes(from: bigint, to: bigint): AsyncGenerator<Sides<StoredKey, StoredKey>, void, undefined> {
     if (from === to) return;
     const options = { keysOnly: true };
+    let deleted: KeyRun | undefined;
     for await (const sides of mergeSides(this.keys(from, options), this.keys(to, options))) {
-      if (sides.left?.modRevision !== sides.right?.modRevision) yield sides;
+      if (sides.right === undefined) {
+        deleted = { first: deleted?.first ?? sides.key, last: sides.key };
+        continue;
+      }
+      if (deleted !== undefined) yield* this.#deletedKeys(from, deleted);
+      deleted = undefined;
+      if (sides.left?.modRevision !== sides.right.modRevision) yield sides;
+    }
+    if (deleted !== undefined) yield* this.#deletedKeys(from, deleted);
+  }
+
+  async *#deletedKeys(
+    revision: bigint,
+    { first, last }: KeyRun,
+  ): AsyncGenerator<Sides<StoredKey, StoredKey>, void, undefined> {
+    const key = Buffer.concat([this.prefix, first]);
+    const rangeEnd = keyAfter(Buffer.concat([this.prefix, last]));
+    for await (const left of this.keys(revision, {}, { key, rangeEnd })) {
+      yield { key: left.key, left, right: undefined };
     }
   }
 

@@ -200,7 +200,7 @@ test("an import does not tell programs to use a loopback address, such as that o
 
 describe("a change in etcd after the signal that ends a --follow", () => {
   /** Changes etcd while both sides are compared. */
-  function runWith(change: () => void) {
+  function runWith(change: () => void, ...flags: string[]) {
     from.put("a", "1");
     let reads = 0;
     from.onRange = ({ revision }) => {
@@ -208,7 +208,7 @@ describe("a change in etcd after the signal that ends a --follow", () => {
       if (++reads === 1) process.emit("SIGINT", "SIGINT");
       if (reads === 3) change();
     };
-    return run("--follow");
+    return run("--follow", ...flags);
   }
 
   test.each([
@@ -222,6 +222,17 @@ describe("a change in etcd after the signal that ends a --follow", () => {
   test("is ignored if a key ends with its lease", async () => {
     from.put("leased", "1", 8n);
     expect(await runWith(() => from.delete("leased"))).toMatchObject({ code: 0 });
+  });
+
+  test("is told apart from the ends of leases around it", async () => {
+    const deleted = ["p/0", "p/1", "p/2", "p/4"];
+    for (const key of deleted) from.put(key, "1", key === "p/1" ? 0n : 8n);
+    for (const key of ["p/3", "p/5"]) from.put(key, "1");
+    const change = () => {
+      for (const key of deleted) from.delete(key);
+    };
+    const stderr = expect.stringContaining('the changes of the key "p/1" after');
+    expect(await runWith(change, "--prefix", "p/")).toMatchObject({ code: 1, stderr });
   });
 });
 
