@@ -53,9 +53,12 @@ export async function verifyBackups(
     bytes += entry.bytes;
   }
   progress.clear();
-  // `--keep` may have deleted old backups since they were listed.
-  const unneeded = [...damaged.keys()].filter((entry) => !plan.files.includes(entry));
-  const deleted = await deletedAmong(unneeded, target);
+  // `--keep` may have deleted backups since they were listed.
+  const gone = await deletedAmong([...damaged.keys()], target);
+  const deleted = gone.filter((entry) => !plan.files.includes(entry));
+  for (const entry of gone) {
+    damaged.set(entry, `${entry.name} was deleted meanwhile, such as by --keep: verify again`);
+  }
   for (const entry of deleted) damaged.delete(entry);
   problems.push(...damaged.values());
   const verified = entries.length - deleted.length;
