@@ -16,7 +16,7 @@ export async function isIntact(
   { say, progress }: CheckOptions,
 ): Promise<boolean> {
   try {
-    expectNamedSo(copy, await BackupReader.check(copy.name, target.read(copy.name), progress));
+    expectNamedSo(copy, await BackupReader.check(copy.name, target.read(copy.name, copy.bytes), progress));
     return true;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;

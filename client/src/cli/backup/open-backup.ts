@@ -10,7 +10,7 @@ export async function openBackup(
   entry: BackupEntry,
   key: Uint8Array | undefined,
 ): Promise<BackupReader> {
-  const reader = await BackupReader.open(entry.name, target.read(entry.name), key);
+  const reader = await BackupReader.open(entry.name, target.read(entry.name, entry.bytes), key);
   try {
     expectNamedSo(entry, reader.header);
   } catch (error) {

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import {
   ClientRequest,
   createServer,
@@ -7,6 +7,7 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { s3Problem } from "./s3-problem.ts";
 import { openS3Target } from "./s3-target.ts";
@@ -23,6 +24,10 @@ class ObjectServer {
   silences = 0;
   /** Closes the connection after this many bytes of an object. */
   cutsAt = Number.POSITIVE_INFINITY;
+  /** Whether a proxy drops the length of objects, and ends a cut answer as if it were complete. */
+  hidesCuts = false;
+  /** Replaces the first byte of a range that was asked for. At 0, the answer is the whole object with status 200. */
+  rangeStart = (asked: number): number => asked;
   /** Whether objects have an ETag. Not every server sends it. */
   hasTags = true;
   /** Whether a list tells how to go on. Old servers know only the first version of that call. */
@@ -117,15 +122,24 @@ class ObjectServer {
   }
 
   #send(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const from = Number(/bytes=(\d+)-/.exec(request.headers.range ?? "")?.[1] ?? 0);
+    const from = this.rangeStart(Number(/bytes=(\d+)-/.exec(request.headers.range ?? "")?.[1] ?? 0));
     const body = this.objects.get(path)?.subarray(from);
     if (body === undefined) {
       response.writeHead(404).end();
       return;
     }
     const tag = this.hasTags ? { etag: '"object"' } : {};
-    response.writeHead(from === 0 ? 200 : 206, { ...tag, "content-length": body.length });
-    if (body.length > this.cutsAt) response.write(body.subarray(0, this.cutsAt), () => response.destroy());
+    if (from > 0 && body.length === 0) {
+      response.writeHead(416).end("<Error><Code>InvalidRange</Code></Error>");
+      return;
+    }
+    const size = from + body.length;
+    if (from > 0) response.setHeader("content-range", `bytes ${from}-${size - 1}/${size}`);
+    if (!this.hidesCuts) response.setHeader("content-length", body.length);
+    response.writeHead(from === 0 ? 200 : 206, tag);
+    const sent = body.subarray(0, this.cutsAt);
+    if (this.hidesCuts) response.end(sent);
+    else if (sent.length < body.length) response.write(sent, () => response.destroy());
     else response.end(body);
   }
 }
@@ -153,7 +167,8 @@ describe("backups in S3", () => {
 
   async function read(): Promise<Buffer> {
     const chunks: Uint8Array[] = [];
-    for await (const chunk of target.read((await target.list())[0]!.name)) chunks.push(chunk);
+    const { name, bytes } = (await target.list())[0]!;
+    for await (const chunk of target.read(name, bytes)) chunks.push(chunk);
     return Buffer.concat(chunks);
   }
 
@@ -213,6 +228,43 @@ describe("backups in S3", () => {
     await write(bytes);
     server.cutsAt = 10_000;
     expect((await read()).equals(bytes)).toBe(true);
+  });
+
+  it("are downloaded whole if a proxy ends a cut answer without an error", async () => {
+    const bytes = randomBytes(100_000);
+    await write(bytes);
+    server.hidesCuts = true;
+    server.cutsAt = 10_000;
+    expect((await read()).equals(bytes)).toBe(true);
+    server.cutsAt = 0;
+    await expect(read()).rejects.toThrow(/^can't read .*: the answer ends too early/);
+  });
+
+  it.each([0, 4_096])(
+    "are downloaded whole if the server continues at the earlier byte %d",
+    async (start) => {
+      const bytes = randomBytes(100_000);
+      await write(bytes);
+      server.cutsAt = 10_000;
+      server.rangeStart = (asked) => {
+        if (asked > 0) server.cutsAt = Number.POSITIVE_INFINITY;
+        return Math.min(asked, start);
+      };
+      expect((await read()).equals(bytes)).toBe(true);
+    },
+  );
+
+  it("are not downloaded for ever if the server ignores ranges and breaks off at the same byte", async () => {
+    await write(randomBytes(100_000));
+    server.cutsAt = 10_000;
+    server.rangeStart = () => 0;
+    await expect(read()).rejects.toThrow("can't read");
+  });
+
+  it("end where the server has no more bytes, even if the list gave a larger size", async () => {
+    await write(Buffer.from("small"));
+    const { name } = (await target.list())[0]!;
+    expect(await text(target.read(name, 1_000))).toBe("small");
   });
 
   it("warn of a server that has never answered, and fail at the second attempt", async () => {

@@ -1,7 +1,7 @@
-import type { Readable } from "node:stream";
 import {
   DeleteObjectCommand,
   GetObjectCommand,
+  type GetObjectCommandOutput,
   HeadObjectCommand,
   ListObjectsV2Command,
   type S3Client,
@@ -46,6 +46,13 @@ interface S3Place {
   readonly bucket: string;
   /** Empty, or the prefix with a slash at its end. */
   readonly folder: string;
+}
+
+/** The offset at which an answer begins. A proxy may ignore the range that was asked for, or begin before it. */
+function firstByteOf({ ContentRange = "", $metadata }: GetObjectCommandOutput, asked: number): number {
+  const named = /^bytes (\d+)-/.exec(ContentRange)?.[1];
+  if (named !== undefined) return Number(named);
+  return $metadata.httpStatusCode === 206 ? asked : 0;
 }
 
 /** Backups as objects of a bucket. An object appears when its upload is complete. */
@@ -113,31 +120,48 @@ class S3Target implements BackupTarget {
     return new S3Upload(this.#client, target, `${place.replace(/\/+$/, "")}/${name}`);
   }
 
-  /** Continues behind the last byte if the connection breaks. */
-  async *read(name: string): AsyncGenerator<Uint8Array> {
-    const { bucket: Bucket, folder } = this.#place;
+  /** Continues behind the last byte if the connection breaks, or if an answer ends before `listedBytes`. */
+  async *read(name: string, listedBytes: number): AsyncGenerator<Uint8Array> {
     let received = 0;
     let etag: string | undefined;
     for (let resumes = 0; ; resumes++) {
-      const command = new GetObjectCommand({
-        Bucket,
-        Key: `${folder}${name}`,
-        ...(received > 0 && { Range: `bytes=${received}-` }),
-        ...(etag !== undefined && { IfMatch: etag }),
-      });
-      const answer = await this.#request(`read ${name} from`, () => this.#client.send(command));
+      const answer = await this.#request(`read ${name} from`, () => this.#get(name, received, etag));
+      if (answer === undefined) return;
       etag ??= answer.ETag;
+      let position = firstByteOf(answer, received);
       try {
-        for await (const chunk of answer.Body as Readable) {
-          received += (chunk as Uint8Array).length;
+        for await (const chunk of answer.Body as AsyncIterable<Uint8Array>) {
+          const fresh = chunk.subarray(Math.max(0, received - position));
+          position += chunk.length;
+          if (fresh.length === 0) continue;
+          received += fresh.length;
           resumes = 0;
-          yield chunk as Uint8Array;
+          yield fresh;
         }
-        return;
+        if (received >= listedBytes) return;
+        // A proxy that loses its server may end an answer without a length as if it were complete.
+        throw new Error("the answer ends too early: check the proxies on the way");
       } catch (cause) {
         if (resumes >= RESUMES_MAX) throw this.#error(`read ${name} from`, cause);
         this.#say?.(`the download of ${name} broke off after ${sizeText(received)}: continuing`);
       }
+    }
+  }
+
+  /** Asks for an object from an offset on. Undefined if the object ends there. */
+  async #get(name: string, from: number, etag?: string): Promise<GetObjectCommandOutput | undefined> {
+    const { bucket: Bucket, folder } = this.#place;
+    const command = new GetObjectCommand({
+      Bucket,
+      Key: `${folder}${name}`,
+      ...(from > 0 && { Range: `bytes=${from}-` }),
+      ...(etag !== undefined && { IfMatch: etag }),
+    });
+    try {
+      return await this.#client.send(command);
+    } catch (error) {
+      if ((error as Error).name === "InvalidRange") return undefined;
+      throw error;
     }
   }
 

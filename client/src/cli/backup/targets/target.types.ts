@@ -8,7 +8,8 @@ export interface BackupTarget {
   list(leaveOut?: (name: string) => void): Promise<readonly BackupEntry[]>;
   /** The backup appears in the target only when it is committed. */
   create(entry: Omit<BackupEntry, "name" | "bytes">): Promise<BackupSink>;
-  read(name: string): AsyncIterable<Uint8Array>;
+  /** A target that can't tell a cut answer from the end of a backup compares with `listedBytes`. */
+  read(name: string, listedBytes: number): AsyncIterable<Uint8Array>;
   delete(name: string): Promise<void>;
   /** Whether a backup is still there. */
   has?(entry: Omit<BackupEntry, "name" | "bytes">): boolean | Promise<boolean>;
