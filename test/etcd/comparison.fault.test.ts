@@ -10,12 +10,12 @@ import { describe, expect, it } from "vitest";
 import { sample } from "../cluster/sample.ts";
 import type { Call } from "./calls.ts";
 import { describeFinding } from "./describe-difference.ts";
-import { findEtcd } from "./find-etcd.ts";
+import { findComparableEtcd } from "./find-etcd.ts";
 import { knownDifferences } from "./known-differences.ts";
 import { type ComparisonOptions, compareOnce, runComparison } from "./run-comparison.ts";
 import { bootEtcd, bootRstore } from "./servers.ts";
 
-const found = findEtcd();
+const found = findComparableEtcd();
 const missing = "missing" in found && found.missing;
 const program = "program" in found ? found.program : "";
 

@@ -2,7 +2,7 @@
 import "./require-own-packages.ts";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { describeFinding } from "../etcd/describe-difference.ts";
-import { findEtcd } from "../etcd/find-etcd.ts";
+import { findComparableEtcd } from "../etcd/find-etcd.ts";
 import { type Subject, subjects } from "../etcd/generate-calls.ts";
 import { runComparison } from "../etcd/run-comparison.ts";
 import { bootEtcd, bootRstore } from "../etcd/servers.ts";
@@ -31,7 +31,7 @@ const { seed, calls, replicas, about, etcd, against } = new Command("etcd-compar
   .addOption(
     new Option("--about <subjects...>", "what the calls are about").choices(subjects).default(subjects),
   )
-  .option("--etcd <path>", "the program; by default it is looked for", typedProgram)
+  .option("--etcd <path>", "the program, of any version; by default etcd 3.6 is looked for", typedProgram)
   .addOption(
     new Option("--against <program>", "what etcd is compared with")
       .choices(["rstore", "etcd"])
@@ -40,7 +40,7 @@ const { seed, calls, replicas, about, etcd, against } = new Command("etcd-compar
   .parse()
   .opts<Flags>();
 
-const found = etcd === undefined ? findEtcd() : { program: etcd };
+const found = etcd === undefined ? findComparableEtcd() : { program: etcd };
 if ("missing" in found) {
   console.error(found.missing);
   process.exit(69);
