@@ -80,14 +80,18 @@ describe("runbooks", () => {
     }
   });
 
-  it("and the archive of `rstore debug` use the name of the operator's Deployment in the chart", () => {
-    const nothing = { asked: [], files: [], membersProblem: undefined } as never;
-    const archive = readmeText(nothing, new Date(), "1.2.3");
-    for (const text of [archive, ...documents.map((document) => document.text)]) {
+  it("use the name of the operator's Deployment in the chart", () => {
+    for (const { text } of documents) {
       const named = [...text.matchAll(/\b(?:deploy|deployment)\/([\w-]+)/g)].map(([, name]) => name);
       expect(new Set(named)).toEqual(named.length === 0 ? new Set() : new Set(["rstore"]));
     }
-    expect(archive).toContain("deploy/rstore");
+  });
+
+  it("the archive of `rstore debug` asks for the whole logs of all operators, since only one of them leads", () => {
+    const nothing = { asked: [], files: [], membersProblem: undefined } as never;
+    const archive = readmeText(nothing, new Date(), "1.2.3");
+    // With a selector, kubectl prints only 10 lines by default.
+    expect(archive).toMatch(/kubectl logs .*--selector app.kubernetes.io\/name=rstore-operator .*--tail=-1/);
   });
 
   it.skipIf(announced(missingProgram("promtool")))("contain only valid PromQL queries", async () => {

@@ -34,7 +34,8 @@ export function readmeText(
     `${files.length} ${plural(files.length, "file")} of ${asked.length} ${plural(asked.length, "replica")}.`,
     "On Kubernetes, add the output of these commands to the report:",
     "  kubectl describe replicatedstore NAME; kubectl get pods,pvc -o wide",
-    "  kubectl logs POD; kubectl logs POD --previous; kubectl logs -n rstore-system deploy/rstore",
+    "  kubectl logs POD; kubectl logs POD --previous",
+    "  kubectl logs -n rstore-system --selector app.kubernetes.io/name=rstore-operator --prefix --tail=-1",
     "",
   );
   return lines.join("\n");
