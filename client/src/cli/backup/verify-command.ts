@@ -53,16 +53,16 @@ export async function verifyBackups(
     bytes += entry.bytes;
   }
   progress.clear();
-  // `--keep` may have deleted backups since they were listed.
+  // `--keep` may have deleted backups since they were listed. That is a problem only if a restore needs them.
   const gone = await deletedAmong([...damaged.keys()], target);
-  const deleted = gone.filter((entry) => !plan.files.includes(entry));
+  const skipped = gone.filter((entry) => !plan.files.includes(entry));
   for (const entry of gone) {
-    damaged.set(entry, `${entry.name} was deleted meanwhile, such as by --keep: verify again`);
+    if (skipped.includes(entry)) damaged.delete(entry);
+    else damaged.set(entry, `${entry.name} was deleted meanwhile, such as by --keep: verify again`);
   }
-  for (const entry of deleted) damaged.delete(entry);
   problems.push(...damaged.values());
-  const verified = entries.length - deleted.length;
-  bytes -= sizeOf(deleted);
+  const verified = entries.length - skipped.length;
+  bytes -= sizeOf(skipped);
   const canRestore = !plan.files.some((entry) => damaged.has(entry));
   const [, ...others] = clustersIn(all);
   if (flags.cluster === undefined && others.length > 0) {
