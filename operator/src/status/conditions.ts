@@ -5,7 +5,7 @@ import type { Finding } from "../plan/outcome.ts";
 import type { Plan } from "../plan/plan.ts";
 import { majority } from "../plan/quorum-guard.ts";
 import { describeSlots } from "../plan/slots.ts";
-import { clusterIdsOf, recordedVoters, reportedId, type View } from "../plan/view.ts";
+import { clusterIdsOf, counted, recordedVoters, reportedId, type View } from "../plan/view.ts";
 
 interface Verdict {
   readonly status: ConditionStatus;
@@ -65,9 +65,21 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
   if (known.length > 0 && known.length - down.length < majority(known.length)) {
     const slots = down.flatMap(({ id }) => view.slotOf(id) ?? []);
     const message = `${down.length} of ${known.length} voters are down or know no leader: ${describeSlots(view, slots)}`;
-    return { status: "False", reason: "NoQuorum", message };
+    return { status: "False", reason: "NoQuorum", message: message + unrecordedVotersNote(view) };
   }
   return notObservedVerdict(view);
+}
+
+/** Status learns the members only from a leader. If it is older than the disks, it counts the wrong voters. */
+function unrecordedVotersNote({ input }: View): string {
+  const missed = input.slots.flatMap(({ report }) =>
+    report.kind === "member" ? (report.disconnectedVoters ?? []) : [],
+  );
+  const unrecorded = new Set(
+    missed.filter((id) => !input.status.members?.some((member) => member.id === id)),
+  );
+  if (unrecorded.size === 0) return "";
+  return `. Replicas also wait for ${counted(unrecorded.size, "voter")} that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md`;
 }
 
 /** Findings that don't explain why a store has not begun to serve. */

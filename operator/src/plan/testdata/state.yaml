@@ -503,3 +503,17 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True NodeUnreachable: the replica in slot 1 answers, but its node does not report to Kubernetes, so the Service does not use its pod. Check the kubelet and its connection to the API server. Don't delete or taint a node that runs"
+---
+title: "a status from before a scale-out, as after a restore of the control plane, says that the replicas know more voters"
+given:
+  spec: { replicas: 1 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:00Z" }
+  slots:
+    - { says: leaderless a 30, disconnected: b c }
+steps: []
+conditions:
+  Available: 'False NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 2 voters that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: 'True NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 2 voters that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
