@@ -14,8 +14,17 @@ export function explainTwoClusters(view: View, clusterIds: readonly string[]): F
     serving.length > 1
       ? " Clients can reach more than one of them, and may miss what they have written."
       : "";
-  const message = `the disks belong to different clusters: ${clusters}.${danger} Nothing is changed until the claims of all but one are removed`;
+  const message = `the disks belong to different clusters: ${clusters}.${danger} ${advice(view, clusterIds)}`;
   return trouble("TwoClusters", message);
+}
+
+/** A status can be older than the disks, as after a restore of the control plane. The other cluster then has the only data. */
+function advice(view: View, clusterIds: readonly string[]): string {
+  const [only, ...more] = clusterIds.filter((id) => slotsOf(view, id).length > 0);
+  const isUnread = ({ kept, report }: Slot): boolean => kept && ["silent", "damaged"].includes(report.kind);
+  if (more.length > 0 || view.input.slots.some(isUnread))
+    return "Nothing is changed until the claims of all but one are removed";
+  return `Nothing is changed until the claims of this store's cluster are back. To go on with cluster ${only} instead, keep its claims: delete the resource with --cascade=orphan, and create it again`;
 }
 
 function describeCluster(view: View, id: string): string {

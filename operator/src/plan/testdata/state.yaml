@@ -517,3 +517,23 @@ conditions:
   Available: 'False NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 2 voters that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: 'True NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 2 voters that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
+---
+title: "if all disks belong to another cluster than status names, nobody is advised to remove their claims"
+given:
+  spec: { replicas: 2 }
+  slots: [ { says: foreign x }, { says: foreign y } ]
+steps: []
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slots 0, 1). Nothing is changed until the claims of this store's cluster are back. To go on with cluster c2 instead, keep its claims: delete the resource with --cascade=orphan, and create it again"
+---
+title: "another cluster is not offered while a disk that does not answer may belong to the store's own"
+given:
+  spec: { replicas: 2 }
+  slots: [ { says: foreign x }, { says: silent 30 } ]
+steps: []
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slot 0). Nothing is changed until the claims of all but one are removed"
