@@ -271,6 +271,17 @@ describe("a backup without a key beside encrypted ones", () => {
     expect(await backUp("--incremental")).toMatchObject(refusal);
   });
 
+  test("warns if the newest one can't be read, such as that of another user", async () => {
+    const { place, backUp } = await encryptedPlace();
+    const [full] = readdirSync(place);
+    truncateSync(join(place, full!));
+    expect(await backUp()).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(`${full}.*may be encrypted, but new backups are not`),
+    });
+    expect(await backUp()).toMatchObject({ code: 0, stderr: "" });
+  });
+
   test("is a full copy with --unencrypted, which later increments continue without it", async () => {
     const { backUp } = await encryptedPlace();
     const first = await backUp("--incremental", "--unencrypted");

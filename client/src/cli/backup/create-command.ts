@@ -57,7 +57,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
   const { RSTORE_UNENCRYPTED } = io.env;
   const mayBePlain = flags.unencrypted === true || RSTORE_UNENCRYPTED === "true";
   if (flags.encryptionKeyFile === undefined && !mayBePlain && !(target instanceof FileTarget)) {
-    await refuseUnencrypted(target, await listed(target));
+    await refuseUnencrypted(target, await listed(target), (line) => context.progress(line));
   }
   const releaseSignals = takeSignals(() => ending.abort(), ["SIGINT", "SIGTERM", "SIGHUP"]);
   const progress = new ByteProgress(io, "backing up");
