@@ -34,3 +34,16 @@ test("leaves out advice about the options of Node.js", () => {
     "its certificate is not from a trusted authority (self-signed certificate)",
   );
 });
+
+test.each([
+  [
+    "80D5:error:0A000119:SSL routines:tls_get_more_records:decryption failed or bad record mac:../deps/openssl/tls_common.c:869:\n",
+    "TLS error: decryption failed or bad record mac",
+  ],
+  [
+    "write EPROTO 80D5:error:0A000410:SSL routines:ssl3_read_bytes:ssl/tls alert handshake failure:rec_layer_s3.c:918:SSL alert number 40\n",
+    "TLS error: ssl/tls alert handshake failure",
+  ],
+])("shows only the reason of another error of OpenSSL, in one line (%#)", (message, expected) => {
+  expect(connectionFailure(new Error(message))).toBe(expected);
+});

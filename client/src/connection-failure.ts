@@ -19,6 +19,8 @@ const notTls = /wrong version number|packet length too long|http request/i;
 const notHttp2 = "the server does not use HTTP/2";
 /** The alerts of a server that wants to know its clients. */
 const refusesClient = /alert (certificate required|bad certificate|unknown ca|certificate unknown)/i;
+/** The form is `THREAD:error:CODE:LIBRARY:FUNCTION:REASON:FILE:LINE:DATA`, and a newline. */
+const openSslReason = /:error:[\dA-F]+:SSL routines:\w*:([^:]+):/;
 
 interface SystemError extends Error {
   readonly code?: string;
@@ -66,5 +68,7 @@ export function connectionFailure(error: Error): string {
   if (refusesClient.test(message))
     return "it requires a certificate from its clients, and got none that it trusts";
   if (/key values mismatch/.test(message)) return "the private key does not belong to the certificate";
-  return notTls.test(message) ? "it does not speak TLS: use an http URL" : message;
+  if (notTls.test(message)) return "it does not speak TLS: use an http URL";
+  const reason = openSslReason.exec(message)?.[1];
+  return reason === undefined ? message : `TLS error: ${reason}`;
 }
