@@ -9,7 +9,11 @@ import { readOptions } from "./options.ts";
 import { routes } from "./routes.ts";
 import { ShardMap } from "./shard-map.ts";
 import { ShardedKeys } from "./sharded-keys.ts";
+import { stopServer } from "./stop-server.ts";
 import { Stores } from "./stores.ts";
+
+/** Longer than a request waits for its store. */
+const stopGraceMs = 10_000;
 
 const options = readOptions();
 const hint = setTimeout(() => console.log(`Waiting for the store at ${options.map} (npm start)`), 2_000);
@@ -38,7 +42,7 @@ const { address, port } = server.address() as AddressInfo;
 console.log(`The gateway is at ${httpUrl(address, port)}`);
 for (const signal of ["SIGINT", "SIGTERM"]) {
   // Another gateway finishes the moves.
-  process.once(signal, () => server.close(() => process.exit()));
+  process.once(signal, () => void stopServer(server, stopGraceMs).then(() => process.exit()));
 }
 await Promise.all([
   mover.run(),
