@@ -45,7 +45,7 @@ export function routes(keys: ShardedKeys, status: () => object): RequestListener
 
 async function run(keys: ShardedKeys, status: () => object, request: IncomingMessage): Promise<Answer> {
   const { method = "", url = "" } = request;
-  const [path = "", query] = url.split("?", 2);
+  const [path = ""] = url.split("?", 1);
   const isKey = path.startsWith("/key/");
   if (!isKey && path !== "/status") return json(404, { error: "The routes are /key/{key} and /status" });
   const methods = isKey ? ["GET", "HEAD", "PUT", "DELETE"] : ["GET", "HEAD"];
@@ -58,7 +58,7 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const key = keyFromPath(path.slice("/key/".length));
   const shownKey = showBytes(key, "key");
   const missing = json(404, { error: "Key not found", ...shownKey });
-  const parameters = new URLSearchParams(query);
+  const parameters = new URLSearchParams(url.slice(path.length));
   const fields = method === "DELETE" ? [...(await readForm(request)).keys()] : [];
   const foreign =
     [...parameters.keys()].find((name) => foreignParameters.test(name)) ??
@@ -81,7 +81,7 @@ async function run(keys: ShardedKeys, status: () => object, request: IncomingMes
   const { header, result } = await keys.run(key, (key) => ({ type: "get", key }));
   if (result.keyValue === undefined) return missing;
   const { value } = result.keyValue;
-  if (parameters.has("raw")) return { status: 200, body: value };
+  if ((parameters.get("raw") ?? "false") !== "false") return { status: 200, body: value };
   return json(
     200,
     { ...shownKey, nodeRole: header.memberId === header.leaderId ? "leader" : "follower" },

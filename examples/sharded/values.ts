@@ -3,6 +3,8 @@ import { RstoreError, textFromUtf8 } from "@rstore/client";
 
 /** As in a replica. */
 const bodyMaxBytes = 1536 * 1024;
+/** The limit of a store, less the prefixes under which the gateway stores a key. */
+const keyMaxBytes = 1024 - "sharded/keys/00/".length;
 /** What `curl -d` sends, whatever the data is. */
 const curlDefaultType = "application/x-www-form-urlencoded";
 
@@ -12,6 +14,10 @@ export function keyFromPath(encoded: string): Uint8Array {
     throw new RstoreError("invalid-argument", "the path needs a key, in which % is written as %25");
   }
   const decoded = encoded.replace(/%(..)/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
+  if (decoded.length > keyMaxBytes) {
+    const message = `a key has at most ${keyMaxBytes} bytes, and this one has ${decoded.length}`;
+    throw new RstoreError("invalid-argument", message);
+  }
   return Buffer.from(decoded, "latin1");
 }
 

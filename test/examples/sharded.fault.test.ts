@@ -93,6 +93,9 @@ describe("examples/sharded", () => {
       ["/key/a%2Fb", { method: "PUT", body: '{"n": 12345678901234567890}' }],
       ["/key/a/b"],
       ["/key/a/b?raw"],
+      ["/key/a/b?raw=true"],
+      ["/key/a/b?raw=false"],
+      ["/key/a/b?from=/?page=1&raw"],
       ["/key/a/b", { method: "HEAD" }],
       ["/key/%FF%00", { method: "PUT", body: new Uint8Array([0xff, 0x00]), headers: text }],
       ["/key/%FF%00"],
@@ -112,6 +115,7 @@ describe("examples/sharded", () => {
     const refused: typeof requests = [
       ["/key/c", { method: "PUT", body: "just text", headers: { "content-type": "application/json" } }],
       ["/key/e?cas=0", { method: "PUT", body: "2", headers: text }],
+      ["/key/e?from=/?page=1&cas=0", { method: "PUT", body: "2", headers: text }],
       ["/key/e?recurse", { method: "DELETE" }],
       ["/key/e", { method: "DELETE", body: "prevIndex=7", headers: form }],
       ["/key/e", { method: "PUT", body: "2", headers: { "if-none-match": "*" } }],
