@@ -14,6 +14,6 @@ export type ClientOptions = Omit<AllOptions, "tls" | "connectTimeoutMs">;
 export class Client extends StoreClient {
   constructor(options: ClientOptions) {
     checkIsObject(options);
-    super(options, connectByFetch, { mayResend: true });
+    super(options, connectByFetch, { mayResend: true, lacksPings: true });
   }
 }

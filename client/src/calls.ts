@@ -72,7 +72,11 @@ export class Calls {
       connect,
       (silent) => void followSuccessor(this.endpoints, silent).catch(() => {}),
     );
-    this.#slowRequests = new SlowRequests(this.endpoints, async () => this.limits.discover && discover());
+    this.#slowRequests = new SlowRequests(
+      this.endpoints,
+      async () => this.limits.discover && discover(),
+      traits,
+    );
     if (this.limits.exactlyOnce) {
       this.#sessions = new WriteSessions(this.endpoints, this.#slowRequests, this.limits.timeoutMs);
     }

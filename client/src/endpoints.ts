@@ -9,6 +9,8 @@ import type { Connect, LastRequest, ReplicaConnection } from "./transport.ts";
 const learnedMax = 32;
 const restFirstMs = 100;
 const restMaxMs = 5_000;
+/** After this many failures in a row, an endpoint rests for `restMaxMs`. */
+const failuresForRestMax = 1 + Math.ceil(Math.log2(restMaxMs / restFirstMs));
 /** Much longer than a stream needs to notice that its member hangs. */
 const streamRestMs = 60_000;
 
@@ -191,6 +193,13 @@ export class Endpoints {
     if (endpoint.failures === 0) this.losses++;
     endpoint.failures++;
     endpoint.restUntilMs = nowMs + Math.min(restMaxMs, restFirstMs * 2 ** Math.min(endpoint.failures - 1, 8));
+  }
+
+  /** Records that an endpoint does not answer. It gets the longest rest at once, because each attempt there has to wait. */
+  unreachable(endpoint: Endpoint, nowMs: number): void {
+    if (endpoint.failures === 0) this.losses++;
+    endpoint.failures = Math.max(endpoint.failures, failuresForRestMax);
+    endpoint.restUntilMs = nowMs + restMaxMs;
   }
 
   /** Records that a stream has waited at this endpoint and then failed, so that new streams avoid the endpoint. */

@@ -201,3 +201,38 @@ test("a revoke that may have been applied has an unknown outcome, whatever later
   const lease = await clientOf([await replica({ lease: { grant, revoke } })], patient).lease();
   expect(await failure(lease.revoke())).toMatchObject({ reason: "no-space", outcome: "unknown" });
 });
+
+describe("without pings, as in a browser,", () => {
+  /** A client that has written to the leader. The leader answers probes with `answerProbe`. */
+  async function withLeader(answerProbe: () => Promise<object>) {
+    const leader = await replica({ cluster: { listMembers: answerProbe } });
+    leader.store.hasSessions = true;
+    const follower = await replica({}, leader.store);
+    leader.leaderClientUrl = follower.leaderClientUrl = leader.url;
+    const options = { endpoints: [leader.url, follower.url], discover: false, ...patient };
+    const client = new StoreClient(options, connectWith(), { lacksPings: true });
+    onTestFinished(() => client.close());
+    await client.put("a", "1");
+    return { leader, follower, client };
+  }
+
+  test("a write goes through another member if the leader can't be reached", async () => {
+    const { leader, client } = await withLeader(never);
+    leader.hooks.batch = never;
+    await client.put("b", "1");
+    expect(client.leaderUrl).toBe(leader.url);
+  });
+
+  test("a slow write stays at a leader that answers other calls", async () => {
+    const answerProbe = vi.fn(async () => ({}));
+    const { leader, follower, client } = await withLeader(answerProbe);
+    const answer = Promise.withResolvers<undefined>();
+    leader.hooks.batch = () => answer.promise;
+    follower.hooks.batch = vi.fn(never);
+    const written = client.put("b", "1");
+    await expect.poll(() => answerProbe.mock.calls.length, { timeout: 10_000 }).toBeGreaterThan(1);
+    answer.resolve(undefined);
+    await written;
+    expect(follower.hooks.batch).not.toHaveBeenCalled();
+  });
+});

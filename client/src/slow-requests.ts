@@ -1,7 +1,8 @@
 import { AttemptError } from "./attempt-error.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
-import { askForLeader } from "./follow-successor.ts";
-import type { Send } from "./transport.ts";
+import { askForLeader, probe } from "./follow-successor.ts";
+import { pause } from "./pause.ts";
+import type { Send, TransportTraits } from "./transport.ts";
 
 /** Less than the timeout for the renewal of the shortest lease. */
 const slowMs = 500;
@@ -25,23 +26,29 @@ export class SlowRequests {
   readonly #questions = new Map<Endpoint, Promise<void>>();
   /** When the last question was answered. Many slow requests mean a busy cluster, so they ask only a few times a second. */
   readonly #answeredMs = new WeakMap<Endpoint, number>();
+  readonly #lacksPings: boolean;
+  /** Endpoints that did not answer the probe of the last question, although another member answered. */
+  readonly #unreachable = new WeakSet<Endpoint>();
 
   /** `discover` is called if the client knows no other member, for example behind a load balancer. */
-  constructor(endpoints: Endpoints, discover: () => Promise<unknown>) {
+  constructor(endpoints: Endpoints, discover: () => Promise<unknown>, traits: TransportTraits = {}) {
+    this.#lacksPings = traits.lacksPings ?? false;
     this.#endpoints = endpoints;
     this.#discover = discover;
   }
 
   /**
    * Sends a request and waits for its answer. A request that may be repeated fails when the client learns of another
-   * leader. A small one also fails when the client has connected to the known leader. No request fails while its
-   * response is arriving, because a second response would take half of a slow link.
+   * leader. A small one also fails when the client has connected to the known leader, or can't reach the endpoint.
+   * No request fails while its response is arriving, because a second response would take half of a slow link.
    */
   wait(endpoint: Endpoint, send: Send, { isRepeatable, isSmall }: RequestTraits): Promise<Uint8Array> {
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     const before = this.#endpoints.leaderUrl;
     // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
     const wasConnected = this.#endpoints.isLeaderConnected;
+    // A large request may itself delay the probe, so it leaves only an endpoint that had failed before.
+    const trustsProbe = isSmall || endpoint.failures > 0;
     let isWaiting = true;
     let isArriving = false;
     const answer = send(() => {
@@ -52,13 +59,15 @@ export class SlowRequests {
       if (!isRepeatable || !isWaiting) return;
       const { leaderUrl } = this.#endpoints;
       const isNew = leaderUrl !== before || (isSmall && !wasConnected && this.#endpoints.isLeaderConnected);
-      if (!isNew || leaderUrl === endpoint.url || isArriving) {
+      const hasSuccessor = isNew && leaderUrl !== endpoint.url;
+      const isUnreachable = trustsProbe && this.#unreachable.has(endpoint);
+      if (!(hasSuccessor || isUnreachable) || isArriving) {
         isArriving = false;
         // One question is not enough: a leader whose disk has stalled confirms reads until it hands over.
         timer = setTimeout(check, slowMs);
         return;
       }
-      const message = `${endpoint.url} does not answer, and ${leaderUrl} is the leader`;
+      const message = `${endpoint.url} does not answer, and ${hasSuccessor ? `${leaderUrl} is the leader` : "another member does"}`;
       reject(new AttemptError("unavailable", message, { applied: "maybe" }));
     };
     let timer = setTimeout(check, slowMs);
@@ -86,7 +95,19 @@ export class SlowRequests {
 
   async #ask(slow: Endpoint): Promise<void> {
     const endpoints = this.#endpoints;
+    this.#unreachable.delete(slow);
     if (endpoints.otherThan(slow) === undefined) await this.#discover();
-    if (endpoints.otherThan(slow) !== undefined) await askForLeader(endpoints, slow);
+    if (endpoints.otherThan(slow) === undefined) return;
+    const { leaderUrl } = endpoints;
+    const beganMs = performance.now();
+    const probed = new AbortController();
+    if (this.#lacksPings) void probe(endpoints, slow).then(() => probed.abort());
+    await askForLeader(endpoints, slow);
+    if (!this.#lacksPings || endpoints.leaderUrl !== leaderUrl) return;
+    // The probe gets twice the time of the other member, so that a slow link is not taken for a lost one.
+    await pause(Math.max(slowMs, performance.now() - beganMs), probed.signal).catch(() => {});
+    if (probed.signal.aborted) return;
+    this.#unreachable.add(slow);
+    endpoints.unreachable(slow, performance.now());
   }
 }

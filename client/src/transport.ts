@@ -79,6 +79,8 @@ export interface TransportTraits {
    * refusal may then belong to the second copy of a write whose first copy was applied.
    */
   readonly mayResend?: boolean;
+  /** The transport does not notice a replica that it can't reach, because it sees no connections and sends no pings. */
+  readonly lacksPings?: boolean;
 }
 
 /**
