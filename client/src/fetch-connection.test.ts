@@ -35,6 +35,16 @@ test.each<Record<string, string>>([{}, { "content-length": "" }, { "content-leng
   },
 );
 
+test("a range is read again if it is shorter than its content-length, unless a proxy has compressed it", async () => {
+  const rangeOf = (count: bigint) => toBinary(RangeResponseSchema, create(RangeResponseSchema, { count }));
+  const responses = [
+    responseOf(rangeOf(1n), { "content-length": "22" }),
+    responseOf(rangeOf(2n), { "content-length": "22", "content-encoding": "gzip" }),
+  ];
+  const client = clientWith(() => responses.shift()!);
+  expect(await client.range({ prefix: "a/", countOnly: true })).toMatchObject({ count: 2n });
+});
+
 test.each([
   [Reason.NOT_INITIALIZED, "unknown"],
   [Reason.COMPARE_FAILED, "not-applied"],

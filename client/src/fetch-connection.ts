@@ -58,16 +58,14 @@ class FetchConnection implements ReplicaConnection, Channel {
       const answer = new Answer(responseMaxBytes);
       answer.status = response.status;
       answer.contentType = response.headers.get("content-type") ?? "";
-      let isEmpty = true;
+      let bodyBytes = 0;
       for await (const chunk of chunksOf(response)) {
-        isEmpty = false;
+        bodyBytes += chunk.length;
         timer.chunkArrived();
         options.onChunk?.();
         if (!answer.add(chunk)) throw tooLarge(this.#url);
       }
-      // Without TLS, Chromium takes a connection that ends within the header fields for a response with an empty body.
-      // That would be a valid message, such as a range without keys.
-      if (isEmpty && response.ok && response.headers.get("content-length") !== "0") throw cutOff(this.#url);
+      if (response.ok && isCutShort(response, bodyBytes)) throw cutOff(this.#url);
       return await new Promise((resolve, reject) => settle(answer, this.#url, resolve, reject));
     } catch (cause) {
       throw this.#errorFrom(cause, timeout.signal, timer.hasPart);
@@ -182,6 +180,15 @@ async function* chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void, u
   } finally {
     await reader.cancel().catch(() => {});
   }
+}
+
+/** A part of a response may be a valid message, such as a range with fewer keys. Chromium accepts two kinds of them. */
+function isCutShort({ headers }: Response, bodyBytes: number): boolean {
+  const declared = headers.get("content-length");
+  // Without TLS, a connection that ends within the header fields gives a response with an empty body.
+  if (bodyBytes === 0) return declared !== "0";
+  // Over HTTP/2 the length is not checked. That of a compressed body says nothing about the bytes that a page gets.
+  return !headers.has("content-encoding") && bodyBytes < Number(declared);
 }
 
 function cutOff(url: string): AttemptError {
