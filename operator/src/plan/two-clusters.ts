@@ -21,9 +21,13 @@ export function explainTwoClusters(view: View, clusterIds: readonly string[]): F
 /** A status can be older than the disks, as after a restore of the control plane. The other cluster then has the only data. */
 function advice(view: View, clusterIds: readonly string[]): string {
   const [only, ...more] = clusterIds.filter((id) => slotsOf(view, id).length > 0);
-  const isUnread = ({ kept, report }: Slot): boolean => kept && ["silent", "damaged"].includes(report.kind);
-  if (more.length > 0 || view.input.slots.some(isUnread))
-    return "Nothing is changed until the claims of all but one are removed";
+  if (more.length > 0) return "Nothing is changed until the claims of all but one are removed";
+  const unread = orderedSlots(view)
+    .filter(({ kept, report }) => kept && ["silent", "damaged"].includes(report.kind))
+    .map(({ index }) => index);
+  if (unread.length > 0) {
+    return `Nothing is changed. Cluster ${only} may have the only data, so keep its claims until you know the cluster of ${describeSlots(view, unread)}`;
+  }
   return `Nothing is changed until the claims of this store's cluster are back. To go on with cluster ${only} instead, keep its claims: delete the resource with --cascade=orphan, and create it again`;
 }
 

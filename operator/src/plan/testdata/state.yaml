@@ -528,7 +528,7 @@ conditions:
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slots 0, 1). Nothing is changed until the claims of this store's cluster are back. To go on with cluster c2 instead, keep its claims: delete the resource with --cascade=orphan, and create it again"
 ---
-title: "another cluster is not offered while a disk that does not answer may belong to the store's own"
+title: "another cluster is neither offered nor given up while a disk that does not answer may belong to either"
 given:
   spec: { replicas: 2 }
   slots: [ { says: foreign x }, { says: silent 30 } ]
@@ -536,4 +536,4 @@ steps: []
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slot 0). Nothing is changed until the claims of all but one are removed"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slot 0). Nothing is changed. Cluster c2 may have the only data, so keep its claims until you know the cluster of slot 1"
