@@ -156,10 +156,12 @@ describe("a directory", () => {
     follower.wipe();
     cpSync(copy, follower.dataDir, { recursive: true });
     // The copy lacks entries that the replica has acknowledged. It must not vote, and the cluster continues without it.
-    await follower.start().catch(() => {});
-    await eventually("the stale copy is refused", () =>
-      cluster.replicas.some((replica) => /regress|stale/i.test(replica.log())),
-    );
+    const isRefused = (why: string) => () => cluster.replicas.some((replica) => replica.log().includes(why));
+    await follower.start();
+    await eventually("it is refused for its start", isRefused("another process has already made start"));
+    await follower.kill();
+    await follower.start();
+    await eventually("it is refused for its log", isRefused("but it had acknowledged"));
     await cluster.write("c", "3", client);
     expect((await cluster.leader()).name).not.toBe(follower.name);
   });

@@ -60,11 +60,7 @@ describe("PeerGate", () => {
       { incarnation: 4n },
       { acknowledgedIndex: (): bigint => 51n },
     ],
-    [
-      "the same start again with a shorter log",
-      { startedMs: 2n, durableLastIndex: 49n },
-      { acknowledgedIndex: (): bigint => 50n },
-    ],
+    ["the same start again, by another process", { startedMs: 2n }, {}],
   ] as const)("refuses a disk that went back: %s (B2)", (_, helloChange, stateChange) => {
     const gate = new PeerGate(limits);
     gate.judge(hello, state);
@@ -93,10 +89,13 @@ describe("PeerGate", () => {
     expect(gate.judge(old, { ...state, acknowledgedIndex: () => 51n })?.reason).toBe("stale-disk");
   });
 
-  test("the disk of another process with the same incarnation is checked (B2)", () => {
+  test.each([
+    [0n, 1n],
+    [1n, 0n],
+  ])("the start times %i and %i do not prove a copy, because one is unknown", (first, second) => {
     const gate = new PeerGate(limits);
-    gate.judge(hello, state);
-    const other = { ...hello, startedMs: 2n };
-    expect(gate.judge(other, { ...state, acknowledgedIndex: () => 51n })?.reason).toBe("stale-disk");
+    gate.judge({ ...hello, startedMs: first }, state);
+    gate.disconnected(2n);
+    expect(gate.judge({ ...hello, startedMs: second }, state)).toBeUndefined();
   });
 });

@@ -25,6 +25,15 @@ interface RememberedPeer extends PeerProcess {
 }
 
 /**
+ * A process stores its start before it connects, so two processes with the same count run on two copies of a disk.
+ * Version 0.1.0 sends no start time.
+ */
+function isRepeatedStart(one: PeerProcess, other: PeerProcess): boolean {
+  const areTimesKnown = one.startedMs !== 0n && other.startedMs !== 0n;
+  return one.incarnation === other.incarnation && areTimesKnown && one.startedMs !== other.startedMs;
+}
+
+/**
  * Decides which peers may connect: those of the same cluster that address this member (A14), that were not removed
  * (A4), and whose disks have not lost durable data (B2).
  */
@@ -63,6 +72,9 @@ export class PeerGate {
     if (before !== undefined && hello.incarnation < before.incarnation) {
       const where = before.peerUrl === hello.peerUrl ? "" : ` at ${before.peerUrl}`;
       return stale(`start ${hello.incarnation} after start ${before.incarnation}${where}`);
+    }
+    if (before !== undefined && isRepeatedStart(hello, before)) {
+      return stale(`another process has already made start ${hello.incarnation}`);
     }
     // A running process keeps its disk, and continues to acknowledge entries while its hello is on the way. A process
     // of version 0.1.0 is known to be the same only while it is connected.
