@@ -223,13 +223,16 @@ describe("without pings, as in a browser,", () => {
     expect(client.leaderUrl).toBe(leader.url);
   });
 
-  test("a slow write stays at a leader that answers other calls", async () => {
-    const answerProbe = vi.fn(async () => ({}));
+  test.each([
+    ["a slow write stays at a leader that answers other calls", "1", async () => ({})],
+    ["a large write stays at the leader, because it may itself delay other calls", "1".repeat(20_000), never],
+  ])("%s", async (_, value, probed) => {
+    const answerProbe = vi.fn(probed);
     const { leader, follower, client } = await withLeader(answerProbe);
     const answer = Promise.withResolvers<undefined>();
     leader.hooks.batch = () => answer.promise;
     follower.hooks.batch = vi.fn(never);
-    const written = client.put("b", "1");
+    const written = client.put("b", value);
     await expect.poll(() => answerProbe.mock.calls.length, { timeout: 10_000 }).toBeGreaterThan(1);
     answer.resolve(undefined);
     await written;
