@@ -182,12 +182,12 @@ async function* chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void, u
   }
 }
 
-/** A part of a response may be a valid message, such as a range with fewer keys. Chromium accepts two kinds of them. */
+/** Chromium accepts some cut responses, and their part may be a valid message, such as a range with fewer keys. */
 function isCutShort({ headers }: Response, bodyBytes: number): boolean {
   const declared = headers.get("content-length");
   // Without TLS, a connection that ends within the header fields gives a response with an empty body.
   if (bodyBytes === 0) return declared !== "0";
-  // Over HTTP/2 the length is not checked. That of a compressed body says nothing about the bytes that a page gets.
+  // Over HTTP/2 the length is not checked. A page gets a compressed body unpacked, so its length can't be compared.
   return !headers.has("content-encoding") && bodyBytes < Number(declared);
 }
 

@@ -311,7 +311,7 @@ function configurationOf(config: KubeConfig, callTimeoutMs: number): Configurati
     setTimeout(() => {
       // A load balancer may have dropped the connection without notice. With HTTP/2 all calls would go on using it.
       if (answers === answersBefore) pooledMs = Number.NEGATIVE_INFINITY;
-      // The library writes to the message of this error. That of `AbortSignal.timeout` is read-only.
+      // Not `AbortSignal.timeout`: the library changes the message of the error, which is read-only there.
       controller.abort(new Error(`no answer of the API server within ${callTimeoutMs} ms`));
     }, callTimeoutMs).unref();
     return controller.signal;

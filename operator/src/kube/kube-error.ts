@@ -38,8 +38,9 @@ export function isKubeError(error: unknown, code: KubeErrorCode): boolean {
 /** @param what the call, for the message: "apply StatefulSet ns/name" */
 export function kubeErrorFrom(error: unknown, what: string): KubeError {
   if (error instanceof KubeError) return error;
-  if (!(error instanceof ApiException))
+  if (!(error instanceof ApiException)) {
     return new KubeError("unavailable", `${what}: ${messageWithCauses(error)}`, { cause: error });
+  }
   const status = statusOf(error.body);
   const message = `${what}: ${status.message ?? `HTTP ${error.code}`}`;
   return new KubeError(codeOf(error.code, status), message, { status: error.code, cause: error });

@@ -2,6 +2,9 @@ import { Code } from "@connectrpc/connect";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
 import type { RpcLimits } from "../runtime/replica-api.ts";
 
+/** The code under which a call is counted if its caller has disconnected. */
+export const canceledCode = codeToString(Code.Canceled);
+
 const grpcUnitMs: Record<string, number> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
 /** Parses a grpc-timeout header to milliseconds. Returns undefined if it is malformed. */
@@ -32,5 +35,5 @@ export function deadlineFrom(arrivedMs: number, timeoutMs: number | undefined, l
  */
 export function codeOfAbandoned(waitedMs: number, timeoutMs: number | undefined): string {
   const gaveUp = timeoutMs !== undefined && waitedMs >= timeoutMs / 2;
-  return codeToString(gaveUp ? Code.DeadlineExceeded : Code.Canceled);
+  return gaveUp ? codeToString(Code.DeadlineExceeded) : canceledCode;
 }

@@ -4,7 +4,7 @@ import { type CallOptions, ReplicaError, type RpcLimits } from "../runtime/repli
 import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission.ts";
 import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
-import { codeOfAbandoned, deadlineFrom } from "./deadline.ts";
+import { canceledCode, deadlineFrom } from "./deadline.ts";
 import { requestTooLarge } from "./errors.ts";
 import {
   abortRequest,
@@ -99,9 +99,7 @@ async function run(
   try {
     return { answer: await method.run(plain), code: "ok" };
   } catch (refusal) {
-    if (refusal instanceof CallerLeft) {
-      return { answer: { status: 499, body: "" }, code: codeOfAbandoned(0, undefined) };
-    }
+    if (refusal instanceof CallerLeft) return { answer: { status: 499, body: "" }, code: canceledCode };
     return { ...method.refuse(refusal, to), refusal };
   }
 }

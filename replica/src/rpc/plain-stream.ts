@@ -3,7 +3,7 @@ import type { ServerResponse } from "node:http";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
-import { codeOfAbandoned } from "./deadline.ts";
+import { canceledCode } from "./deadline.ts";
 import { abortRequest, type NodeRequest, type NodeResponse, refuseBody } from "./node-request.ts";
 import { sendAnswer } from "./plain-answer.ts";
 import type { CountedAnswer, PlainMethod, PlainOptions, PlainRequest } from "./plain-exchange.ts";
@@ -95,11 +95,11 @@ class PlainStream {
         await ownChunk();
       }
     } catch (thrown) {
-      if (this.#closed.signal.aborted) this.#count(codeOfAbandoned(0, undefined), to);
+      if (this.#closed.signal.aborted) this.#count(canceledCode, to);
       else this.#finish(this.#method.refuse(thrown, to, response.headersSent), to);
       return;
     }
-    this.#count(this.#closed.signal.aborted ? codeOfAbandoned(0, undefined) : "ok", to);
+    this.#count(this.#closed.signal.aborted ? canceledCode : "ok", to);
     response.end();
   }
 

@@ -43,7 +43,10 @@ async function isEncrypted(
       problem ??= messageFrom(error);
     }
   }
-  if (problem !== undefined)
-    say(`${problem}: it may be encrypted, but new backups are not: no --encryption-key-file is given`);
+  if (problem !== undefined) {
+    say(
+      `${problem}. It may be encrypted, but new backups are not: to encrypt them, give --encryption-key-file`,
+    );
+  }
   return false;
 }
