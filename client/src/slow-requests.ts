@@ -117,7 +117,10 @@ export class SlowRequests {
   }
 }
 
-/** Replaces a ping by a call that the replica answers without its peers. Resolves when the call ends, even if it fails. */
+/**
+ * Checks whether a replica answers, on connections that have no pings. It uses a call that the replica serves without
+ * its peers, and resolves when that call ends, with any result.
+ */
 async function probe(endpoints: Endpoints, endpoint: Endpoint): Promise<void> {
   await callUnary(
     endpoints,

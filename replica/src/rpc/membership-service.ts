@@ -57,7 +57,8 @@ export function membershipRoutes(
         answerCall(context, options, async () => {
           assertAdministrator(context, options.log);
           checkIds(request);
-          // Counted before the others are asked, so that of two replicas at least one sees the other's bootstrap (B3).
+          // Two replicas may bootstrap at once. Each announces its bootstrap before it asks the other, so at least one
+          // of them notices and refuses (B3).
           bootstrapsUnderWay++;
           try {
             await options.refuseSecondCluster?.(request.clusterId);

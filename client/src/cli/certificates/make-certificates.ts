@@ -196,8 +196,8 @@ function write(folder: string, files: readonly NewFile[]): void {
 }
 
 function nextSteps({ io }: CommandContext, wanted: readonly Wanted[], folder: string): string[] {
-  const { name, hosts, certFile, keyFile } = quoted(wanted[0]!);
-  const caFile = shellWord(join(folder, "ca.crt"));
+  const { name, hosts } = wanted[0]!;
+  const { caFile, certFile, keyFile } = pathsForShell(folder, wanted[0]!);
   if (hosts.length === 0) {
     const flags = `--ca-file ${caFile} --cert-file ${certFile} --key-file ${keyFile}`;
     return ["", "Next:", `  ${typedCommand("rstore status", io.env)} --endpoints https://… ${flags}`];
@@ -218,7 +218,7 @@ function nextSteps({ io }: CommandContext, wanted: readonly Wanted[], folder: st
     ...administratorSteps(
       io,
       wanted.find(({ organization }) => organization === ADMINISTRATORS),
-      { host, caFile, folder },
+      { host, folder },
     ),
   ];
 }
@@ -226,7 +226,7 @@ function nextSteps({ io }: CommandContext, wanted: readonly Wanted[], folder: st
 function administratorSteps(
   { env }: CliIo,
   administrator: Wanted | undefined,
-  { host, caFile, folder }: { host: string; caFile: string; folder: string },
+  { host, folder }: { host: string; folder: string },
 ): string[] {
   if (administrator === undefined) {
     // Without --folder the command could create a second authority, which the replicas don't trust.
@@ -235,17 +235,20 @@ function administratorSteps(
       `  ${typedCommand("rstore certificates", env)} --folder ${shellWord(folder)} --admin NAME`,
     ];
   }
-  const { name, certFile, keyFile } = quoted(administrator);
+  const { caFile, certFile, keyFile } = pathsForShell(folder, administrator);
   return [
-    `Commands that create a cluster or change its members take the certificate of ${name}:`,
+    `Commands that create a cluster or change its members take the certificate of ${administrator.name}:`,
     `  ${typedCommand("rstore bootstrap", env)} --peer-url http://${host}:4101 --ca-file ${caFile} \\`,
     `    --cert-file ${certFile} --key-file ${keyFile}`,
   ];
 }
 
-/** Quotes the paths for a shell. */
-function quoted(wanted: Wanted): Wanted {
-  return { ...wanted, certFile: shellWord(wanted.certFile), keyFile: shellWord(wanted.keyFile) };
+function pathsForShell(folder: string, wanted: Wanted): Record<"caFile" | "certFile" | "keyFile", string> {
+  return {
+    caFile: shellWord(join(folder, "ca.crt")),
+    certFile: shellWord(wanted.certFile),
+    keyFile: shellWord(wanted.keyFile),
+  };
 }
 
 function usage(message: string): CliError {
