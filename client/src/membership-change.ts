@@ -11,12 +11,14 @@ import {
 import {
   caughtUp,
   hasChange,
+  hasExactlyVoters,
   hasSameMembers,
   isSettled,
   type MemberChange,
   type Newcomer,
   withChange,
 } from "./membership-target.ts";
+import { pause } from "./pause.ts";
 import { passes } from "./retry.ts";
 import { defaultConnectionOptions } from "./session.ts";
 import type { MemberList, TlsOptions } from "./types.ts";
@@ -28,7 +30,11 @@ export interface ChangeOptions {
   readonly tls?: TlsOptions | undefined;
   /** Receives one line per step, and one for each reason why a step is slow, or is refused and repeated. */
   readonly onProgress?: (line: string) => void;
-  readonly signal?: AbortSignal;
+}
+
+export interface Replacement extends Pick<MemberChange, "voters"> {
+  readonly add: readonly Newcomer[];
+  readonly remove: readonly bigint[];
 }
 
 const pollIntervalMs = 200;
@@ -78,7 +84,7 @@ export async function atLeader<T>(
       const isChanging = error instanceof RstoreError && briefRefusals.includes(error.reason);
       if (!isChanging || performance.now() >= deadlineMs) throw error;
     }
-    await pause(pollIntervalMs, undefined);
+    await pause(pollIntervalMs);
   }
 }
 
@@ -89,7 +95,8 @@ export async function atLeader<T>(
  * the operator's next change.
  *
  * If another change came first, this one is requested again for the new configuration. A removal is requested again
- * only if the members are still the same, such as after a corrected address. With other members, the user may not want it.
+ * only if the members are still the same, such as after a corrected address: two removals together could leave fewer
+ * members than either user intended.
  */
 export async function changeConfiguration(
   client: Client,
@@ -97,23 +104,21 @@ export async function changeConfiguration(
   options: ChangeOptions,
 ): Promise<void> {
   const deadlineMs = performance.now() + options.timeoutMs;
-  let base = await settledList(client, change, deadlineMs, options.signal);
-  let target = targetFor(base, change);
+  let base = await settledList(client, change, deadlineMs);
   let list = base;
   let mayTakeEffect = false;
   let { connectTimeoutMs } = defaultConnectionOptions;
   const reported = new Set<Reason>();
   for (;;) {
-    options.signal?.throwIfAborted();
     if (isSettled(list)) {
       if (hasChange(list, change)) return;
       if (list.configurationIndex !== base.configurationIndex) {
         if (mayTakeEffect) throw undoneError();
         if (change.remove?.length && !hasSameMembers(list, base)) throw overtakenError(list);
         base = list;
-        target = targetFor(base, change);
       }
     }
+    const target = targetFor(base, change);
     let refusal: RstoreError | undefined;
     try {
       const peerUrl = await leaderPeerUrl(client);
@@ -133,7 +138,7 @@ export async function changeConfiguration(
       if (error.outcome === "not-applied") refusal = error;
       connectTimeoutMs = Math.min(2 * connectTimeoutMs, connectMaxMs);
     }
-    await pause(pollIntervalMs, options.signal);
+    await pause(pollIntervalMs);
     list = await client.listMembers().catch((error: unknown) => {
       throw mayTakeEffect ? unfinishedError(error) : error;
     });
@@ -149,6 +154,7 @@ function targetFor(list: MemberList, change: MemberChange): TargetMember[] {
   const target = withChange(list, change);
   // Without the member that was to be promoted, the target would only remove the one that it was to replace.
   if (change.promote?.some((id) => !target.some((member) => member.id === id))) throw overtakenError(list);
+  if (change.voters && !hasExactlyVoters(target, change.voters)) throw overtakenError(list);
   return target;
 }
 
@@ -180,12 +186,7 @@ function unfinishedError(cause?: unknown): RstoreError {
 }
 
 /** Waits until no change is in progress, so that a target is never based on an incomplete change. */
-async function settledList(
-  client: Client,
-  change: MemberChange,
-  deadlineMs: number,
-  signal: AbortSignal | undefined,
-): Promise<MemberList> {
+async function settledList(client: Client, change: MemberChange, deadlineMs: number): Promise<MemberList> {
   for (;;) {
     const list = await client.listMembers();
     if (isSettled(list)) return list;
@@ -197,7 +198,7 @@ async function settledList(
         "another membership change does not finish: check `member list`",
       );
     }
-    await pause(pollIntervalMs, signal);
+    await pause(pollIntervalMs);
   }
 }
 
@@ -218,7 +219,6 @@ async function waitCaughtUp(client: Client, ids: readonly bigint[], options: Cha
   const deadlineMs = performance.now() + options.timeoutMs;
   let index: bigint | undefined;
   for (;;) {
-    options.signal?.throwIfAborted();
     const list = await client.listMembers();
     if (ids.some((id) => !list.members.some((member) => member.id === id))) throw overtakenError(list);
     const lastIndex = list.members.find(({ id }) => id === list.header.leaderId)?.progress?.matchIndex;
@@ -231,7 +231,7 @@ async function waitCaughtUp(client: Client, ids: readonly bigint[], options: Cha
       const message = `the learners have not caught up within ${Math.round(options.timeoutMs / 1_000)} s. They stay members without a vote, and the voters are unchanged: check \`rstore member list\` and their logs, then run the command again or remove them`;
       throw new RstoreError("learner-not-ready", message);
     }
-    await pause(pollIntervalMs, options.signal);
+    await pause(pollIntervalMs);
   }
 }
 
@@ -242,7 +242,7 @@ async function waitCaughtUp(client: Client, ids: readonly bigint[], options: Cha
  */
 export async function replaceMembers(
   client: Client,
-  change: { readonly add: readonly Newcomer[]; readonly remove: readonly bigint[] },
+  change: Replacement,
   options: ChangeOptions & { readonly beforePromotion: () => Promise<void> },
 ): Promise<void> {
   const promote = change.add.map(({ id }) => id);
@@ -267,19 +267,5 @@ export async function replaceMembers(
     ...(removed.length > 0 ? [`removing ${names(removed)}`] : []),
   ];
   if (steps.length > 0) options.onProgress?.(`${steps.join(", ")} in one joint change`);
-  await changeConfiguration(client, { promote, remove: change.remove }, options);
-}
-
-async function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    const abort = () => {
-      clearTimeout(timer);
-      reject(new RstoreError("canceled", "the change was canceled", { cause: signal?.reason }));
-    };
-    const timer = setTimeout(() => {
-      signal?.removeEventListener("abort", abort);
-      resolve();
-    }, ms);
-    signal?.addEventListener("abort", abort, { once: true });
-  });
+  await changeConfiguration(client, { promote, remove: change.remove, voters: change.voters }, options);
 }

@@ -29,6 +29,8 @@ export interface MemberChange {
   readonly learners?: readonly Newcomer[];
   readonly promote?: readonly bigint[];
   readonly remove?: readonly bigint[];
+  /** All voters after the change, if the user has named them. The change is not made if it would give other voters. */
+  readonly voters?: ReadonlySet<bigint> | undefined;
 }
 
 /** The present configuration with the change. */
@@ -67,6 +69,11 @@ export function hasSameMembers({ members }: MemberList, other: MemberList): bool
     members.length === other.members.length &&
     members.every(({ id, kind }) => other.members.some((member) => member.id === id && member.kind === kind))
   );
+}
+
+export function hasExactlyVoters(target: readonly TargetMember[], ids: ReadonlySet<bigint>): boolean {
+  const voters = target.filter(({ kind }) => kind === "voter");
+  return voters.length === ids.size && voters.every(({ id }) => ids.has(id));
 }
 
 /** Whether the leader replicates to these members, they don't lag, and they have all entries up to `index`. */

@@ -7,6 +7,7 @@ import {
   atLeader,
   type ChangeOptions,
   changeConfiguration,
+  type Replacement,
   replaceMembers,
 } from "../membership-change.ts";
 import { type MembershipClient, type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
@@ -118,13 +119,14 @@ async function changeVoters(
   context: CommandContext,
   client: Client,
   list: MemberList,
-  { add, remove }: { readonly add: readonly Newcomer[]; readonly remove: readonly bigint[] },
+  replacement: Replacement,
   timeoutMs: number,
 ): Promise<void> {
+  const { add, remove } = replacement;
   const change = { remove, promote: add.map(({ id }) => id) };
   await refuseWithoutSuccessor(context, list, change);
   const beforePromotion = () => waitForSuccessor(context, client, change, timeoutMs);
-  await replaceMembers(client, { add, remove }, { ...changeOptions(context, timeoutMs), beforePromotion });
+  await replaceMembers(client, replacement, { ...changeOptions(context, timeoutMs), beforePromotion });
   const changed = await printListAfterChange(context, client);
   if (add.length > 0) await warnOfMissingLinks(context, changed);
 }
@@ -274,7 +276,7 @@ export async function setMembers(
     }
     for (const { id } of add) keep.add(id);
     const remove = present.members.map(({ id }) => id).filter((id) => !keep.has(id));
-    await changeVoters(context, client, present, { add, remove }, timeoutMs);
+    await changeVoters(context, client, present, { add, remove, voters: keep }, timeoutMs);
   });
 }
 

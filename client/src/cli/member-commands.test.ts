@@ -436,6 +436,21 @@ test("an addition succeeds although another client adds a member meanwhile, and 
   expect(shapes().at(-1)).toEqual(["a:voter", "b:voter", "c:voter", "d:voter", "e:voter"]);
 });
 
+test("set fails if another client adds a voter while the new replica catches up", async () => {
+  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
+  expect(await rstore("member", "set", "a", "b", newcomer.url)).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another client has changed the members"),
+  });
+  expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
+});
+
+test("set does not remove a voter if another client has removed one that was to stay", async () => {
+  beforeFirstChange(() => members.splice(1, 1));
+  expect((await rstore("member", "set", "a", "b", newcomer.url)).code).toBe(4);
+  expect(shapes()).toEqual([["a:voter", "c:voter", "d:learner"]]);
+});
+
 test("a promotion fails if another client removes the learner meanwhile", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   beforeFirstChange(() => members.pop());
