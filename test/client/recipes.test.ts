@@ -107,4 +107,17 @@ describe("recipes with a real replica", () => {
       });
     }
   });
+
+  it("workers that start at once claim the jobs of a queue in order, with at most three attempts each", async () => {
+    const queue = new Queue(cluster().client(), "crowded");
+    const jobs = Array.from({ length: 32 }, (_, at) => String(at));
+    await queue.push(...jobs);
+    const txn = vi.spyOn(Object.getPrototypeOf(cluster().client().prefix("")), "txn");
+    onTestFinished(() => txn.mockRestore());
+    const taken = await Promise.all(jobs.map(() => queue.take((job) => job)));
+    taken.sort((a, b) => Number(a.token - b.token));
+    expect(taken.map(({ value }) => textFrom(value))).toEqual(jobs);
+    // One more transaction removes the job.
+    expect(txn.mock.calls.length).toBeLessThanOrEqual(4 * jobs.length);
+  });
 });

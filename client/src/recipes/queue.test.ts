@@ -1,6 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import type { Txn } from "../types.ts";
 import { Queue } from "./queue.ts";
 
 /** Has the job 1, and grants its claim. The next transaction fails. */
@@ -92,4 +93,23 @@ test("take goes on with another lease if its lease is lost while it claims a job
     txn,
   };
   expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("mail");
+});
+
+test("take asks for one job at a time if the store refuses a transaction for several", async () => {
+  const jobs = ["1", "2"].map((id) => ({ key: Buffer.from(`job/${id}`), value: Buffer.from(id) }));
+  const tooLong = new RstoreError("limit-exceeded", "too long", { facts: { subject: "txn_max_operations" } });
+  const txn = vi
+    .fn(async ({ failure = [] }: Txn) => {
+      if (failure.length > 0) throw tooLong;
+      return { succeeded: true, revision: 5n, results: [{}, { keyValue: jobs[0] }] };
+    })
+    .mockResolvedValueOnce({ succeeded: false, revision: 4n, results: [] });
+  const store = {
+    prefix: () => store,
+    watch: expect.unreachable,
+    lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
+    range: async ({ prefix }: { prefix: string }) => ({ keyValues: prefix === "job/" ? jobs : [] }),
+    txn,
+  };
+  expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("1");
 });

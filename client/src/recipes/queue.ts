@@ -8,7 +8,7 @@ import { checkNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
-import type { BytesLike } from "../types.ts";
+import type { BytesLike, Txn, TxnGet, TxnOperationResult, TxnRun } from "../types.ts";
 import type { TurnOptions } from "./line.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
@@ -21,6 +21,11 @@ const pushedKey = new RegExp(`^job/(\\d{${digits}})(-|$)`);
 const takeAgainMs = 200;
 /** All jobs of a call are put in one transaction, which has a limit. */
 const pushMax = 100;
+/**
+ * A worker that has lost a job to another worker asks for the first free one of this many jobs. If all workers asked only
+ * for the first job, each round of reads and writes would serve one of them.
+ */
+const candidatesMax = 16;
 
 export interface Job {
   readonly value: Uint8Array;
@@ -45,6 +50,8 @@ export interface Job {
  */
 export class Queue {
   readonly #store: Keyspace;
+  /** Reduced if the store has a low limit for the operations of a transaction. */
+  #candidates = candidatesMax;
 
   constructor(store: Keyspace, name: string, options?: never) {
     storeField(store);
@@ -162,9 +169,9 @@ export class Queue {
   }
 
   async #claim(lease: Lease, signal: AbortSignal) {
-    for (;;) {
-      const { id, revision } = await readAgainIfCompacted(() => this.#firstFree(signal), signal);
-      if (id === undefined) {
+    for (let count = 1; ; ) {
+      const { ids, revision } = await readAgainIfCompacted(() => this.#firstFree(count, signal), signal);
+      if (ids.length === 0) {
         // Waits for a new job, or for the end of a claim.
         const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
         await untilChange(changes, ({ type, key }) =>
@@ -172,42 +179,59 @@ export class Queue {
         );
         continue;
       }
-      const {
-        succeeded,
-        results,
-        revision: token,
-      } = await this.#store.txn(
-        {
-          compares: [
-            { key: `job/${id}`, exists: true },
-            { key: `claim/${id}`, exists: false },
-          ],
-          success: [
-            { type: "put", key: `claim/${id}`, value: "", lease },
-            { type: "get", key: `job/${id}` },
-          ],
-        },
-        { signal },
-      );
-      if (succeeded) return { id, token, value: results[1].keyValue!.value };
+      try {
+        const result = await this.#store.txn(claimOfFirstFree(ids, lease), { signal });
+        const job = claimedJob(ids, result);
+        if (job !== undefined) return { ...job, token: result.revision };
+      } catch (error) {
+        const isTooLong = error instanceof RstoreError && error.facts.subject === "txn_max_operations";
+        if (!isTooLong || ids.length === 1) throw error;
+        this.#candidates = 1;
+      }
+      count = this.#candidates;
     }
   }
 
-  /** There is one claim per worker, so at most that many jobs plus one have to be read. */
+  /** The first `count` jobs without a claim. Each worker has one claim, so at most that many more jobs have to be read. */
   async #firstFree(
+    count: number,
     signal: AbortSignal,
-  ): Promise<{ readonly id: string | undefined; readonly revision: bigint }> {
+  ): Promise<{ readonly ids: readonly string[]; readonly revision: bigint }> {
     const claims = await this.#store.range({ prefix: "claim/", keysOnly: true, signal });
     const { revision } = claims;
     const claimed = new Set(claims.keyValues.map(({ key }) => textFrom(key).slice("claim/".length)));
     const jobs = await this.#store.range({
       prefix: "job/",
       keysOnly: true,
-      limit: claimed.size + 1,
+      limit: claimed.size + count,
       revision,
       signal,
     });
     const ids = jobs.keyValues.map(({ key }) => textFrom(key).slice("job/".length));
-    return { id: ids.find((id) => !claimed.has(id)), revision };
+    return { ids: ids.filter((id) => !claimed.has(id)).slice(0, count), revision };
   }
+}
+
+/** A transaction that claims and reads the first of these jobs that is still free. */
+function claimOfFirstFree([id, ...later]: readonly string[], lease: Lease): Txn {
+  return {
+    compares: [
+      { key: `job/${id}`, exists: true },
+      { key: `claim/${id}`, exists: false },
+    ],
+    success: [
+      { type: "put", key: `claim/${id}`, value: "", lease },
+      { type: "get", key: `job/${id}` },
+    ],
+    failure: later.length === 0 ? [] : [{ type: "txn", ...claimOfFirstFree(later, lease) }],
+  };
+}
+
+/** The job that {@link claimOfFirstFree} has claimed; undefined if none was free. */
+function claimedJob(
+  [id, ...later]: readonly string[],
+  { succeeded, results }: TxnRun,
+): { readonly id: string; readonly value: Uint8Array } | undefined {
+  if (succeeded) return { id: id!, value: (results[1] as TxnOperationResult<TxnGet>).keyValue!.value };
+  return later.length === 0 ? undefined : claimedJob(later, results[0] as TxnRun);
 }
