@@ -20,6 +20,13 @@ test.each([502, 503, 504])("HTTP %i of a proxy does not suggest that the address
   });
 });
 
+test("HTTP 429 of a proxy does not suggest that the address is wrong", () => {
+  expect(errorOf(429)).toMatchObject({
+    reason: "unavailable",
+    message: "https://a answered HTTP 429 (text/html); a proxy there limits the number of requests",
+  });
+});
+
 test("an error of a gateway is not taken for that of a replica because it has a field `code`", () => {
   const { message } = errorOf(401, "application/json", '{"code":"UNAUTHORIZED","message":"no key"}');
   expect(message).toContain("https://a answered HTTP 401");

@@ -54,8 +54,9 @@ function foreignError({ status, contentType }: Answer, url: string): AttemptErro
     const message = `${problem}; the request is too large for a proxy there`;
     return new AttemptError("too-large", message, { applied: "no" });
   }
-  const isOfProxy = status >= 502 && status <= 504;
-  const hint = isOfProxy ? "a proxy there gets no answer from a replica" : "is it an rstore client port?";
+  let hint = "is it an rstore client port?";
+  if (status === 429) hint = "a proxy there limits the number of requests";
+  else if (status >= 502 && status <= 504) hint = "a proxy there gets no answer from a replica";
   return new AttemptError("unavailable", `${problem}; ${hint}`, { applied: "maybe", endpointFailed: true });
 }
 
