@@ -11,8 +11,8 @@ import { scratchDirectory } from "../cluster/reaper.ts";
 import { rstore, rstoreJson } from "./commands.ts";
 import { storedIn } from "./store-contents.ts";
 
-/** The data directory of one of three voters, with one key. */
-async function oneOfThree(path: string): Promise<string> {
+/** The data directory of a voter with one key. `others` are the ids of the other voters. */
+async function survivorAt(path: string, others: readonly bigint[] = [2n, 3n]): Promise<string> {
   const { member, close } = await openLoneMember({ path });
   await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
   await close();
@@ -21,7 +21,7 @@ async function oneOfThree(path: string): Promise<string> {
   };
   const directory = await openDataDirectory(path, { randomBytes, decodeConfiguration, onFatal });
   const { log, identity } = directory;
-  const voters = [2n, 3n, identity.memberId];
+  const voters = [...others, identity.memberId];
   const records = voters.map((id) => ({ id, name: `r${id}`, peerUrl: "", clientUrl: "", joinedIndex: 1n }));
   const data = encodeConfiguration({
     voters,
@@ -38,7 +38,7 @@ async function oneOfThree(path: string): Promise<string> {
 
 test("a disk is recovered in place once, however often the command runs, as before each start of a pod", async () => {
   const folder = join(scratchDirectory("recover"), "data");
-  const memberId = await oneOfThree(folder);
+  const memberId = await survivorAt(folder);
   const { plan } = await rstoreJson<{ plan: string }>(undefined, ["recover", folder]);
   expect(plan).toMatch(new RegExp(`^${memberId}-\\d+-\\d+$`));
   const env = { RSTORE_DATA_DIR: folder };
@@ -57,7 +57,7 @@ test("a disk is recovered in place once, however often the command runs, as befo
 test("a directory behind a symbolic link is recovered on its own disk, also after an interruption", async () => {
   const folder = join(scratchDirectory("volume"), "data");
   const link = join(scratchDirectory("recover"), "rstore");
-  const memberId = await oneOfThree(folder);
+  const memberId = await survivorAt(folder);
   symlinkSync(folder, link);
   const { plan } = await rstoreJson<{ plan: string }>(undefined, ["recover", link]);
   const inPlace = ["recover", link, "--in-place", "--if-needed", "--confirm", plan];
@@ -75,9 +75,12 @@ test("a directory behind a symbolic link is recovered on its own disk, also afte
 
 test("a plan for --in-place prints a command with --in-place, and that of another disk is refused", async () => {
   const folder = join(scratchDirectory("recover"), "data");
-  const memberId = await oneOfThree(folder);
+  const memberId = await survivorAt(folder, [2n]);
   const inPlace = ["recover", folder, "--in-place"];
-  expect((await rstore(undefined, inPlace)).stdout).toContain(`${folder} --in-place --confirm ${memberId}-`);
+  const { stdout } = await rstore(undefined, inPlace);
+  expect(stdout).toContain(`${folder} --in-place --confirm ${memberId}-`);
+  expect(stdout).toContain("Whatever member 0000000000000002 acknowledged");
+  expect(stdout).toMatch(/If its disk can .* that it never starts again/);
   expect(await rstore(undefined, [...inPlace, "--confirm", "0000000000000002-1-1"])).toMatchObject({
     code: 4,
     stderr: expect.stringContaining("the plan is for another disk"),
@@ -86,12 +89,14 @@ test("a plan for --in-place prints a command with --in-place, and that of anothe
 
 test("the command that confirms a plan can be copied: it keeps npx and the given options, and quotes them", async () => {
   const folder = join(scratchDirectory("recover"), "my data");
-  await oneOfThree(folder);
+  await survivorAt(folder);
   const options = ["--data-dir", "new data", "--name", "a", "--raise-revision", "2000000000"];
   const { stdout } = await rstore(undefined, ["recover", folder, ...options], { npm_command: "exec" });
   expect(stdout).toContain(
     `$ npx rstore recover '${folder}' --data-dir 'new data' --name a --raise-revision 2000000000 --confirm`,
   );
+  expect(stdout).toContain("Whatever members 0000000000000002 and 0000000000000003 acknowledged");
+  expect(stdout).toMatch(/If one of their disks can .* that they never start again/);
 });
 
 test("an interrupted recovery is named, even if the old data can't be read", async () => {

@@ -211,12 +211,14 @@ async function planText(
   ]);
   const voters = new Set([...chosen.voters, ...(chosen.outgoing ?? [])]);
   const lost = [...voters].filter((voter) => !survivors.some(({ memberId }) => memberId === voter));
+  const [disk, neverStart] =
+    lost.length === 1 ? ["its disk", "it never starts"] : ["one of their disks", "they never start"];
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
     `Whatever ${plural(lost.length, "member")} ${new Intl.ListFormat("en-GB").format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
-    "If one of their disks can be brought back, do that instead. Otherwise make sure that they never start again, and run",
+    `If ${disk} can be brought back, do that instead. Otherwise make sure that ${neverStart} again, and run`,
     `  $ ${typedCommand("rstore recover", io.env)} ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${optionsText(flags)} --confirm ${id}`,
   ].join("\n");
 }
