@@ -87,15 +87,14 @@ export function caughtUp(list: MemberList, ids: Iterable<bigint>, index: bigint)
   return true;
 }
 
-/** Finds a member by id (16 hexadecimal digits), name or URL. Undefined unless exactly one matches. */
-export function findMember(list: MemberList, text: string): Member | undefined {
+/** The members with this id (16 hexadecimal digits), name or URL. */
+export function membersNamed(list: MemberList, text: string): readonly Member[] {
   // The name and the client URL of a member may be empty.
-  if (text === "") return undefined;
-  const found = list.members.filter(
+  if (text === "") return [];
+  return list.members.filter(
     ({ id, name, peerUrl, clientUrl }) =>
       idText(id) === text.toLowerCase() || name === text || peerUrl === text || clientUrl === text,
   );
-  return found.length === 1 ? found[0] : undefined;
 }
 
 export type Admission =

@@ -11,7 +11,7 @@ import {
   replaceMembers,
 } from "../membership-change.ts";
 import { type MembershipClient, type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
-import { admissionOf, findMember, type Newcomer } from "../membership-target.ts";
+import { admissionOf, membersNamed, type Newcomer } from "../membership-target.ts";
 import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
@@ -144,6 +144,7 @@ function givenPeerAdvice(error: RstoreError): string | undefined {
   if (isPeerPortUnreached(error)) {
     return "check that this is a replica's peer port, 4101 by default, that the replica runs, and that no firewall blocks this host";
   }
+  if (error.reason === "wrong-member") return "its id has just changed: another command may have reset it";
   return error.reason === "deadline-exceeded" ? "see the log of that replica" : undefined;
 }
 
@@ -209,22 +210,23 @@ function isUrl({ members }: MemberList, text: string): boolean {
 }
 
 /** The only member with this address, however the argument and the list spell its URL. */
-function memberAt(list: MemberList, text: string): Member | undefined {
-  if (!isUrl(list, text) || normalUrl(text) === "") return undefined;
+function membersAt(list: MemberList, text: string): readonly Member[] {
+  if (!isUrl(list, text) || normalUrl(text) === "") return [];
   const address = (url: string): string => (normalUrl(url) === "" ? "" : normalUrl(asHttp(url)));
-  const found = list.members.filter(({ peerUrl, clientUrl }) =>
+  return list.members.filter(({ peerUrl, clientUrl }) =>
     [peerUrl, clientUrl].map(address).includes(address(text)),
   );
-  return found.length === 1 ? found[0] : undefined;
 }
 
 function memberFrom(list: MemberList, text: string): Member {
-  const member = findMember(list, text) ?? memberAt(list, text);
-  if (member !== undefined) return member;
+  const named = membersNamed(list, text);
+  const found = named.length > 0 ? named : membersAt(list, text);
+  if (found.length === 1) return found[0]!;
+  const problem = found.length === 0 ? "is not a member" : "names several members: give an id";
   const known = list.members
     .map(({ id, name, peerUrl }) => `${idText(id)} (${name}) at ${peerUrl}`)
     .join(", ");
-  throw new CliError(exitCodes.usage, `"${text}" does not name exactly one member; the members are ${known}`);
+  throw new CliError(exitCodes.usage, `"${text}" ${problem}; the members are ${known}`);
 }
 
 export async function invite(context: CommandContext, ttlMs: number): Promise<void> {

@@ -273,7 +273,12 @@ test("remove accepts ids, names and URLs, and removes several members in one cha
   expect((await rstore("member", "remove", "b", "0000000000000003")).code).toBe(0);
   expect(shapes()).toEqual([["a:voter"]]);
   const unknown = await rstore("member", "remove", "nobody");
-  expect(unknown).toMatchObject({ code: 2 });
+  expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('"nobody" is not a member') });
+  members = [members[0]!, voter(2n, "b", "http://b:1"), voter(4n, "b", "http://b:1")];
+  for (const shared of ["b", "http://b:1/"]) {
+    const { stderr } = await rstore("member", "remove", shared);
+    expect(stderr).toContain(`"${shared}" names several members: give an id`);
+  }
   expect(unknown.stderr).toContain("0000000000000001 (a)");
 });
 
@@ -654,6 +659,17 @@ test("reset is sent to a removed member, but never to a present one", async () =
   newcomer.hooks.membership!.getIdentity = () => identity({ clusterId: 0xeen });
   expect((await rstore("reset", "--peer-url", newcomer.url)).stderr).toContain("never reset");
   expect(asked).toHaveLength(1);
+});
+
+test("a reset that another command has made first says why the member has another id", async () => {
+  newcomer.hooks.membership!.getIdentity = () => identity({ clusterId: 0xc1n });
+  newcomer.hooks.membership!.reset = () => {
+    throw wireError(Reason.WRONG_MEMBER, Outcome.NOT_APPLIED);
+  };
+  expect(await rstore("reset", "--peer-url", newcomer.url)).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another command may have reset it"),
+  });
 });
 
 test.each(["member add", "bootstrap", "reset"])(
