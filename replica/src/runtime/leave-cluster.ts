@@ -1,9 +1,10 @@
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import type { Logger } from "../log.ts";
+import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import type { Clock } from "./clock.ts";
-import { type ReplicaApi, ReplicaError } from "./replica-api.ts";
+import { type MemberListing, type ReplicaApi, ReplicaError } from "./replica-api.ts";
 
 const LEAVE_MAX_MS = 8_000;
 const RETRY_MS = 200;
@@ -23,6 +24,7 @@ interface LeavingParts {
  */
 export async function leaveCluster({ api, call, clock, log }: LeavingParts): Promise<boolean> {
   const deadlineMs = clock.nowMs() + LEAVE_MAX_MS;
+  const successors = new Set<MemberId>();
   let why = "";
   let isAsked = false;
   while (clock.nowMs() < deadlineMs) {
@@ -32,7 +34,7 @@ export async function leaveCluster({ api, call, clock, log }: LeavingParts): Pro
     const hasTime = deadlineMs - clock.nowMs() >= ATTEMPT_MIN_MS;
     try {
       isAsked = true;
-      await removeSelf(api, call, deadlineMs);
+      await removeSelf({ api, call }, successors, deadlineMs);
     } catch (error) {
       if (hasTime || why === "") why = error instanceof Error ? error.message : `${error}`;
       if (error instanceof ReplicaError && error.reason === "quorum-at-risk") break;
@@ -45,7 +47,12 @@ export async function leaveCluster({ api, call, clock, log }: LeavingParts): Pro
   return false;
 }
 
-async function removeSelf(api: LeavingParts["api"], call: CallPeerPort, deadlineMs: number): Promise<void> {
+/** A leader can't remove itself: it transfers leadership, and adds the new leader to `successors`. */
+async function removeSelf(
+  { api, call }: Pick<LeavingParts, "api" | "call">,
+  successors: Set<MemberId>,
+  deadlineMs: number,
+): Promise<void> {
   const listing = await api.listMembers({ deadlineMs, consistency: "linearizable", minRevision: 0n });
   const { memberId, leaderId } = api.answerState();
   const others = listing.members.filter(({ id }) => id !== memberId);
@@ -53,7 +60,8 @@ async function removeSelf(api: LeavingParts["api"], call: CallPeerPort, deadline
     throw new ReplicaError("quorum-at-risk", "the last voter can't leave its cluster");
   }
   if (leaderId === memberId) {
-    await api.transferLeadership(0n, { deadlineMs });
+    const moved = await api.transferLeadership(nextSuccessor(listing, memberId, successors), { deadlineMs });
+    successors.add(moved.leaderId);
     return;
   }
   const leader = others.find(({ id }) => id === leaderId);
@@ -64,4 +72,22 @@ async function removeSelf(api: LeavingParts["api"], call: CallPeerPort, deadline
   }));
   const request = { expectedConfigurationIndex: listing.configurationIndex, members };
   await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
+}
+
+/**
+ * A successor that gives leadership back is leaving, too. If both chose each other again, neither would be removed.
+ * NO_MEMBER selects the voter with the longest log.
+ */
+function nextSuccessor(
+  { members, progress }: MemberListing,
+  self: MemberId,
+  earlier: ReadonlySet<MemberId>,
+): MemberId {
+  if (earlier.size === 0) return NO_MEMBER;
+  const isReady = (id: MemberId): boolean =>
+    progress.some(({ memberId, active, lagging }) => memberId === id && active && !lagging);
+  const next = members.find(
+    ({ id, kind }) => kind === "voter" && id !== self && !earlier.has(id) && isReady(id),
+  );
+  return next?.id ?? NO_MEMBER;
 }
