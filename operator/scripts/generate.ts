@@ -12,10 +12,11 @@ import { resourceReference } from "../src/api/v1alpha1/reference.ts";
 
 const root = new URL("../../", import.meta.url);
 
-/** Keeps the CRD when Helm uninstalls or Argo CD prunes the chart: without it every store would be deleted. */
+/** Keeps the CRD when Helm uninstalls the chart, or Argo CD or Flux prune it. Its deletion would delete every store. */
 const keptAnnotations = {
   "helm.sh/resource-policy": "keep",
   "argocd.argoproj.io/sync-options": "Prune=false",
+  "kustomize.toolkit.fluxcd.io/prune": "disabled",
 };
 
 function crdTemplate(): string {

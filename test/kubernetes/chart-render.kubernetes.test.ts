@@ -30,6 +30,15 @@ function named(objects: readonly Rendered[], kind: string, name: string): Render
 }
 
 describe("the rendered chart", () => {
+  it("tells Helm, Argo CD and Flux to keep the definition, whose deletion would delete every store", async () => {
+    const definition = named(await render("one"), "CustomResourceDefinition", "replicatedstores.rstore.dev");
+    expect(definition.metadata).toHaveProperty("annotations", {
+      "helm.sh/resource-policy": "keep",
+      "argocd.argoproj.io/sync-options": "Prune=false",
+      "kustomize.toolkit.fluxcd.io/prune": "disabled",
+    });
+  });
+
   it("uses no cluster-wide name twice for releases in different namespaces", async () => {
     const namesIn = async (namespace: string) =>
       (await render(namespace))
