@@ -43,3 +43,27 @@ it("a replica that is not ready logs in nobody", async () => {
   const login = failingWith("not-ready").login("alice", "secret", options);
   await expect(login).rejects.toMatchObject({ reason: "not-ready" });
 });
+
+describe("a password that is set while the member checks one", () => {
+  /** The password of alice is "secret" when the member first looks at her, and `next` from then on. */
+  async function changingTo(next: string): Promise<Identities> {
+    const later = { name: "alice", password: await new Passwords().hash(next), sinceRevision: 2 };
+    const earlier = [{ name: "alice", password, sinceRevision: 1 }];
+    const user = () => earlier.shift() ?? later;
+    const rules = { isEnabled: true, revision: 2, tokenKey: new Uint8Array(32), user };
+    return new Identities({ rules, read: async () => {} } as unknown as Replica);
+  }
+
+  it.each(["secret", "changed"])("is accepted if it is %s, and gives a valid login", async (next) => {
+    const identities = await changingTo(next);
+    const { token } = await identities.login("alice", next, options);
+    expect(
+      await identities.callerOf({ token, password: undefined, certificateName: undefined }),
+    ).toMatchObject({ user: "alice" });
+  });
+
+  it("replaces the old one at once", async () => {
+    const login = (await changingTo("changed")).login("alice", "secret", options);
+    await expect(login).rejects.toMatchObject({ reason: "unauthenticated" });
+  });
+});

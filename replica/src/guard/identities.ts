@@ -108,12 +108,15 @@ export class Identities implements Logins {
   }
 
   async #check(name: string, password: string): Promise<User> {
-    const stored = this.#rules.user(name)?.password;
-    const isRight = await this.#passwords.isRight(password, stored);
-    const user = this.#rules.user(name);
-    // The password may have changed in the meantime.
-    if (!isRight || user === undefined || user.password !== stored) throw loginRefused();
-    return user;
+    for (;;) {
+      const stored = this.#rules.user(name)?.password;
+      const isRight = await this.#passwords.isRight(password, stored);
+      const user = this.#rules.user(name);
+      // A password was set in the meantime. It may be the same one, because each hash has a new salt.
+      if (user?.password !== stored) continue;
+      if (!isRight || user === undefined) throw loginRefused();
+      return user;
+    }
   }
 
   async hashPassword(password: string): Promise<string> {
