@@ -198,6 +198,13 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Other members may know both. Clients retry a stream, but not a cancelled watch.",
   },
   {
+    call: "An open watch whose caller loses the right to its keys, also because access control is switched on",
+    etcd: "still gets events",
+    rstore:
+      "its stream fails with `Unavailable` instead of sending the next response. When the client watches again, this watch is cancelled",
+    reason: "A caller must not read keys after its right was revoked.",
+  },
+  {
     call: "Lock, Campaign: the lease ends while the caller waits",
     etcd: "Lock: `mutex: session is expired`; Campaign succeeds",
     rstore: "`requested lease not found`",
