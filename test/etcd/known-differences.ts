@@ -245,7 +245,7 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     call: "LeaseKeepAlive, LeaseLeases: a user without rights to the keys of a lease",
     etcd: "`permission denied`",
-    rstore: "renews and lists the lease",
+    rstore: "renews and lists the lease. A renewal needs no user at all",
     reason: "Neither call shows a key. Revoking the lease and listing its keys need the rights.",
   },
   {
