@@ -95,12 +95,12 @@ test("take goes on with another lease if its lease is lost while it claims a job
   expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("mail");
 });
 
-test("take asks for one job at a time if the store refuses a transaction for several", async () => {
+/** Has two jobs. The first claim loses to another worker, and a transaction for several jobs fails. */
+function storeWithLimit(failure: RstoreError): Keyspace {
   const jobs = ["1", "2"].map((id) => ({ key: Buffer.from(`job/${id}`), value: Buffer.from(id) }));
-  const tooLong = new RstoreError("limit-exceeded", "too long", { facts: { subject: "txn_max_operations" } });
   const txn = vi
-    .fn(async ({ failure = [] }: Txn) => {
-      if (failure.length > 0) throw tooLong;
+    .fn(async (request: Txn) => {
+      if (request.failure?.length) throw failure;
       return { succeeded: true, revision: 5n, results: [{}, { keyValue: jobs[0] }] };
     })
     .mockResolvedValueOnce({ succeeded: false, revision: 4n, results: [] });
@@ -111,5 +111,21 @@ test("take asks for one job at a time if the store refuses a transaction for sev
     range: async ({ prefix }: { prefix: string }) => ({ keyValues: prefix === "job/" ? jobs : [] }),
     txn,
   };
-  expect(await new Queue(store as unknown as Keyspace, "q").take(({ value }) => `${value}`)).toBe("1");
+  return store as unknown as Keyspace;
+}
+
+test.each([
+  ["limit-exceeded", "txn_max_operations"],
+  ["too-large", "request_max_bytes"],
+] as const)(
+  "take asks for one job at a time if a claim of several fails with %s (%s)",
+  async (reason, subject) => {
+    const store = storeWithLimit(new RstoreError(reason, "refused", { facts: { subject } }));
+    expect(await new Queue(store, "q").take(({ value }) => `${value}`)).toBe("1");
+  },
+);
+
+test("take does not claim a second job if the answer to its claim is too large", async () => {
+  const tooLarge = new RstoreError("too-large", "the answer is too large", { outcome: "unknown" });
+  await expect(new Queue(storeWithLimit(tooLarge), "q").take(() => {})).rejects.toBe(tooLarge);
 });

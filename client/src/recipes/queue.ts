@@ -50,7 +50,7 @@ export interface Job {
  */
 export class Queue {
   readonly #store: Keyspace;
-  /** Reduced if the store has a low limit for the operations of a transaction. */
+  /** Reduced to 1 if the store has a low limit for the operations or the bytes of a transaction. */
   #candidates = candidatesMax;
 
   constructor(store: Keyspace, name: string, options?: never) {
@@ -184,8 +184,7 @@ export class Queue {
         const job = claimedJob(ids, result);
         if (job !== undefined) return { ...job, token: result.revision };
       } catch (error) {
-        const isTooLong = error instanceof RstoreError && error.facts.subject === "txn_max_operations";
-        if (!isTooLong || ids.length === 1) throw error;
+        if (!isRefusedForSize(error) || ids.length === 1) throw error;
         this.#candidates = 1;
       }
       count = this.#candidates;
@@ -210,6 +209,11 @@ export class Queue {
     const ids = jobs.keyValues.map(({ key }) => textFrom(key).slice("job/".length));
     return { ids: ids.filter((id) => !claimed.has(id)).slice(0, count), revision };
   }
+}
+
+function isRefusedForSize(error: unknown): boolean {
+  if (!(error instanceof RstoreError) || error.outcome !== "not-applied") return false;
+  return error.reason === "too-large" || error.facts.subject === "txn_max_operations";
 }
 
 /** A transaction that claims and reads the first of these jobs that is still free. */
