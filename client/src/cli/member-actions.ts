@@ -209,7 +209,7 @@ function isUrl({ members }: MemberList, text: string): boolean {
   return /:\d+\/?$/.test(text) && !members.some(({ name }) => name === text);
 }
 
-/** The only member with this address, however the argument and the list spell its URL. */
+/** The members with this address, however the argument and the list spell its URL. */
 function membersAt(list: MemberList, text: string): readonly Member[] {
   if (!isUrl(list, text) || normalUrl(text) === "") return [];
   const address = (url: string): string => (normalUrl(url) === "" ? "" : normalUrl(asHttp(url)));

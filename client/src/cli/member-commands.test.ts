@@ -274,12 +274,12 @@ test("remove accepts ids, names and URLs, and removes several members in one cha
   expect(shapes()).toEqual([["a:voter"]]);
   const unknown = await rstore("member", "remove", "nobody");
   expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('"nobody" is not a member') });
+  expect(unknown.stderr).toContain("0000000000000001 (a)");
   members = [members[0]!, voter(2n, "b", "http://b:1"), voter(4n, "b", "http://b:1")];
   for (const shared of ["b", "http://b:1/"]) {
     const { stderr } = await rstore("member", "remove", shared);
     expect(stderr).toContain(`"${shared}" names several members: give an id`);
   }
-  expect(unknown.stderr).toContain("0000000000000001 (a)");
 });
 
 test("set makes exactly the named members voters in one joint change", async () => {
@@ -448,6 +448,14 @@ test("set fails if another client adds a voter while the new replica catches up"
     stderr: expect.stringContaining("another client has changed the members"),
   });
   expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
+});
+
+test("set fails if another client has replaced the member that it was to remove", async () => {
+  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
+  expect(await rstore("member", "set", "a", "b")).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another client has changed the members"),
+  });
 });
 
 test("set does not remove a voter if another client has removed one that was to stay", async () => {
