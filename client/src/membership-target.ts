@@ -50,13 +50,18 @@ export function isSettled(list: MemberList): boolean {
   return !list.joint && list.committed;
 }
 
-/** Whether the list has the change, or will have it when the change in progress ends. It may have others, too. */
+/**
+ * Whether the list has the change, or will have it when the change in progress ends. It may have other changes, too,
+ * unless they give other voters than the named ones.
+ */
 export function hasChange(
   list: MemberList,
-  { learners = [], promote = [], remove = [] }: MemberChange,
+  { learners = [], promote = [], remove = [], voters }: MemberChange,
 ): boolean {
-  const kinds = new Map(targetFromList(list).map(({ id, kind }) => [id, kind]));
+  const target = targetFromList(list);
+  const kinds = new Map(target.map(({ id, kind }) => [id, kind]));
   return (
+    (voters === undefined || hasExactlyVoters(target, voters)) &&
     learners.every(({ id }) => kinds.has(id)) &&
     promote.every((id) => kinds.get(id) === "voter") &&
     remove.every((id) => !kinds.has(id))

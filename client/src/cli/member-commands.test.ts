@@ -464,6 +464,19 @@ test("set does not remove a voter if another client has removed one that was to 
   expect(shapes()).toEqual([["a:voter", "c:voter", "d:learner"]]);
 });
 
+test("set fails if another client has removed the same member, but has added a voter in its place", async () => {
+  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
+  expect(await rstore("member", "set", "a", "b")).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another client has changed the members"),
+  });
+});
+
+test("set succeeds if another client has made the same change meanwhile", async () => {
+  beforeFirstChange(() => members.pop());
+  expect(await rstore("member", "set", "a", "b")).toMatchObject({ code: 0 });
+});
+
 test("a promotion fails if another client removes the learner meanwhile", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   beforeFirstChange(() => members.pop());
