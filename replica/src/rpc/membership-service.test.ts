@@ -74,6 +74,11 @@ describe("MembershipService", () => {
     expect(api.calls).toEqual([]);
   });
 
+  it("says that the last voter can't be removed", async () => {
+    const error = await failure(client().changeMembership({ members: [] }));
+    expect(error.rawMessage).toContain("can't remove its last voter");
+  });
+
   it("refuses ids of 0 in bootstrap and reset", async () => {
     expect((await failure(client().bootstrap({ memberId: 1n }))).code).toBe(Code.InvalidArgument);
     expect((await failure(client().bootstrap({ clusterId: 1n }))).code).toBe(Code.InvalidArgument);

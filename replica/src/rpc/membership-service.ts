@@ -142,7 +142,7 @@ function targetFromRequest(request: ChangeMembershipRequest): TargetMember[] {
     throw invalidField("members", "contains a member twice");
   }
   if (!target.some((member) => member.kind === "voter")) {
-    throw invalidField("members", "must contain at least one voter");
+    throw invalidField("members", "must contain at least one voter: a cluster can't remove its last voter");
   }
   return target;
 }
