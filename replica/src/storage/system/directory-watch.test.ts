@@ -31,6 +31,7 @@ test("reports a data directory whose files were deleted or replaced, until they 
   await becomes(1);
   rmSync(lock);
   await becomes(1);
+  expect(watch.problems()[0]).toContain('"rstore backup create FOLDER"');
 });
 
 test("reports a folder that the replica may no longer write to, until it may again", async () => {

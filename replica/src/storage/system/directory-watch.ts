@@ -47,7 +47,7 @@ export class DirectoryWatch {
   problems(): readonly string[] {
     if (!this.#isInPlace) {
       return [
-        `${this.#layout.directory} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create" before you stop any of them`,
+        `${this.#layout.directory} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create FOLDER" with a folder on another disk before you stop any of them`,
       ];
     }
     if (this.#denied === undefined) return [];
