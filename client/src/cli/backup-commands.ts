@@ -125,7 +125,7 @@ function refuseFollowOptions(command: Command): void {
 }
 
 function addRestore(program: Command, io: CliIo): void {
-  withReplica(withKey(program.command("restore")))
+  withReplica(withKey(program.command("restore")), "data directory, name and URLs")
     .description("make the data directory of a new cluster from a backup, or from a snapshot of etcd")
     .argument("<place>", "a folder, a file, or s3://bucket/prefix")
     .option("--revision <n>", "the state at this revision, not the newest", revisionFrom)
@@ -151,7 +151,7 @@ ${example("rstore restore /backups --data-dir /var/lib/rstore", "rstore restore 
 }
 
 function addRecover(program: Command, io: CliIo): void {
-  withReplica(program.command("recover"))
+  withReplica(program.command("recover"), "name and URLs")
     .description("make a new cluster from what is left when the majority of the disks is lost for good")
     .addArgument(foldersArgument(io))
     .option("--confirm <plan>", "carry out the plan with this id")
@@ -179,8 +179,8 @@ function foldersArgument({ env }: CliIo): Argument {
     : new Argument("[folders...]", help).default([known]);
 }
 
-/** The data directory of the new cluster's first replica, and its settings. */
-function withReplica(command: Command): Command {
+/** The data directory of the new cluster's first replica, and its settings. `fromConfig` names those that `--config` gives. */
+function withReplica(command: Command, fromConfig: string): Command {
   return command
     .option(
       "--data-dir <folder>",
@@ -192,7 +192,7 @@ function withReplica(command: Command): Command {
         .argParser(raiseFrom)
         .default(RAISE_REVISION_DEFAULT, String(RAISE_REVISION_DEFAULT)),
     )
-    .option("--config <file>", "the settings of the replica, for its data directory, name and URLs")
+    .option("--config <file>", `the settings of the replica, for its ${fromConfig}`)
     .option("--name <name>", "the name of the replica", valueFrom)
     .option("--peer-advertise <url>", "its URL for other members")
     .option("--client-advertise <url>", "its URL for clients");

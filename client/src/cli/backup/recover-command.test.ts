@@ -46,3 +46,10 @@ test("a user who may not read the folder of an interrupted recovery is not told 
     stderr: expect.stringContaining(`no access to ${folder}.recovering`),
   });
 });
+
+test("the help does not promise that --config gives the data directory, as it does for a restore", async () => {
+  const configHelp = async (command: string): Promise<string | undefined> =>
+    /--config <file>(.*?)--name/s.exec((await runCli([command, "--help"])).stdout)?.[1];
+  expect(await configHelp("restore")).toMatch(/data\s+directory/);
+  expect(await configHelp("recover")).not.toMatch(/data\s+directory/);
+});
