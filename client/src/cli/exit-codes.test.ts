@@ -20,6 +20,11 @@ it("the advice distinguishes an unknown host name from a replica that does not r
   expect(adviceFrom(proxy)).toMatch(/is a replica running there/);
 });
 
+it.each(["read ECONNRESET", "write EPIPE"])("the advice for %s names the limit of connections", (problem) => {
+  const closed = new RstoreError("unavailable", `can't connect to http://a:4001: ${problem}`);
+  expect(adviceFrom(closed)).toContain("--connections-max");
+});
+
 it("a revision that is not reached is not reported as a missing majority", () => {
   const late = new RstoreError("deadline-exceeded", "it has 2", { facts: { revision: 2n } });
   expect(adviceFrom(late)).toMatch(/has not reached that revision yet/);

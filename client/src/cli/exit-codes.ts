@@ -86,6 +86,9 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
 };
 
 function noReplicaAdvice({ message }: RstoreError): string {
+  if (/can't connect.*(ECONNRESET|EPIPE)/.test(message)) {
+    return "the connection is closed at once: the replica may be at its --connections-max, which its log shows, or a proxy there reaches no replica.";
+  }
   const ifFar = /no connection (within|to)/.test(message) ? " If it is far away, raise --timeout." : "";
   return `is a replica running there? Name another with --endpoints, or start a cluster with \`rstore local up\`.${ifFar}`;
 }
