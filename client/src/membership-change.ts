@@ -111,11 +111,7 @@ export async function changeConfiguration(
   const reported = new Set<Reason>();
   for (;;) {
     if (isSettled(list)) {
-      if (hasChange(list, change)) {
-        // Unless an attempt of this call has made the change, another client has, and may have chosen other voters.
-        if (!mayTakeEffect) checkVoters(list, change);
-        return;
-      }
+      if (hasChange(list, change)) return;
       if (list.configurationIndex !== base.configurationIndex) {
         if (mayTakeEffect) throw undoneError();
         if (change.remove?.length && !hasSameMembers(list, base)) throw overtakenError(list);
@@ -158,13 +154,8 @@ function targetFor(list: MemberList, change: MemberChange): TargetMember[] {
   const target = withChange(list, change);
   // Without the member that was to be promoted, the target would only remove the one that it was to replace.
   if (change.promote?.some((id) => !target.some((member) => member.id === id))) throw overtakenError(list);
-  checkVoters(list, change);
+  if (change.voters && !hasExactlyVoters(target, change.voters)) throw overtakenError(list);
   return target;
-}
-
-/** Throws if the change would give other voters than the user has named. */
-function checkVoters(list: MemberList, change: MemberChange): void {
-  if (change.voters && !hasExactlyVoters(withChange(list, change), change.voters)) throw overtakenError(list);
 }
 
 /** The leader answers only when the change is committed, which a member that has just failed can prevent. */

@@ -450,14 +450,6 @@ test("set fails if another client adds a voter while the new replica catches up"
   expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
 });
 
-test("set fails if another client has replaced the member that it was to remove", async () => {
-  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
-  expect(await rstore("member", "set", "a", "b")).toMatchObject({
-    code: 4,
-    stderr: expect.stringContaining("another client has changed the members"),
-  });
-});
-
 test("set does not remove a voter if another client has removed one that was to stay", async () => {
   beforeFirstChange(() => members.splice(1, 1));
   expect((await rstore("member", "set", "a", "b", newcomer.url)).code).toBe(4);
