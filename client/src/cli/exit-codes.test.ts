@@ -20,7 +20,11 @@ it("the advice distinguishes an unknown host name from a replica that does not r
   expect(adviceFrom(proxy)).toMatch(/is a replica running there/);
 });
 
-it.each(["read ECONNRESET", "write EPIPE"])("the advice for %s names the limit of connections", (problem) => {
+it.each([
+  "read ECONNRESET",
+  "write EPIPE",
+  "Client network socket disconnected before secure TLS connection was established",
+])("the advice for %s names the limit of connections", (problem) => {
   const closed = new RstoreError("unavailable", `can't connect to http://a:4001: ${problem}`);
   expect(adviceFrom(closed)).toContain("--connections-max");
 });

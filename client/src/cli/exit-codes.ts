@@ -86,7 +86,7 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
 };
 
 function noReplicaAdvice({ message }: RstoreError): string {
-  if (/can't connect.*(ECONNRESET|EPIPE)/.test(message)) {
+  if (/can't connect.*(ECONNRESET|EPIPE|disconnected before secure TLS)/.test(message)) {
     return "the connection is closed at once: the replica may be at its --connections-max, which its log shows, or a proxy there reaches no replica.";
   }
   const ifFar = /no connection (within|to)/.test(message) ? " If it is far away, raise --timeout." : "";
