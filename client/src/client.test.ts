@@ -207,6 +207,31 @@ describe("retries", () => {
     expect(fake.batches).toHaveLength(5);
   });
 
+  test("a call whose login ends while it is in progress is sent again, with a new login", async () => {
+    const ended = [Reason.UNAUTHENTICATED, Outcome.NOT_APPLIED, { subject: "token" }] as const;
+    const fake = await replica();
+    let logins = 0;
+    const client = clientOf([fake], { auth: { token: () => `token-${++logins}` } });
+    const endLogin = (refusedRequests: number): void => {
+      fake.hooks.operation = () => {
+        delete fake.hooks.operation;
+        fake.hooks.batch = () => {
+          if (refusedRequests-- > 0) throw wireError(...ended);
+          return undefined;
+        };
+        return operationError(...ended);
+      };
+    };
+    endLogin(1);
+    await client.put("a", "1");
+    endLogin(1);
+    expect((await client.get("a")).keyValue?.version).toBe(1n);
+    expect(logins).toBe(3);
+    endLogin(Infinity);
+    const error = await failure(client.put("a", "2"));
+    expect(error).toMatchObject({ reason: "unauthenticated", outcome: "not-applied" });
+  });
+
   test("a write with an unknown outcome is never sent again (D9)", async () => {
     const fake = await replica({
       operation: () => operationError(Reason.OUTCOME_UNKNOWN, Outcome.UNKNOWN),

@@ -265,7 +265,7 @@ export class Lane {
       const attempt = attemptErrorFromAnswer(error?.code ?? 13, error?.message ?? "no result", error?.detail);
       if (blamesEndpoint(attempt, !this.#options.write)) refusal = attempt;
       this.#options.endpoints.observeError(attempt.facts);
-      this.#fail(pending, namedAttemptError(attempt, requestId), batch.length);
+      this.#fail(pending, namedAttemptError(temporaryIfLoginEnded(attempt), requestId), batch.length);
     }
     return refusal;
   }
@@ -351,6 +351,15 @@ export class Lane {
     const message = `no answer ${timeout}${earlierFailureText(pending.earlierError)}`;
     pending.reject(this.#unanswered(pending, "deadline-exceeded", message, pending.earlierError));
   }
+}
+
+/**
+ * One operation is refused for its login only if the login ended while the operation was in progress. The replica refuses
+ * the retry as a whole request, and the connection then logs in again or reports why it can't.
+ */
+function temporaryIfLoginEnded(error: AttemptError): AttemptError {
+  const { reason, message, applied, facts } = error;
+  return reason === "unauthenticated" ? new AttemptError("not-ready", message, { applied, facts }) : error;
 }
 
 function lastDeadlineMs(batch: readonly PendingOperation[]): number {
