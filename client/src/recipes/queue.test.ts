@@ -129,3 +129,18 @@ test("take does not claim a second job if the answer to its claim is too large",
   const tooLarge = new RstoreError("too-large", "the answer is too large", { outcome: "unknown" });
   await expect(new Queue(storeWithLimit(tooLarge), "q").take(() => {})).rejects.toBe(tooLarge);
 });
+
+test("a worker that waits is woken by the end of a claim only if the job is not done", async () => {
+  const keys = ["job/1", "claim/1", "claim/2", "claim/3"];
+  const store = {
+    prefix: () => store,
+    lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
+    range: async () => ({ keyValues: [], revision: 1n }),
+    async *watch() {
+      store.range = () => Promise.reject(new Error("woken"));
+      while (keys.length > 0) yield { type: "delete", key: Buffer.from(keys.shift()!) };
+    },
+  };
+  await expect(new Queue(store as unknown as Keyspace, "q").take(() => {})).rejects.toThrow("woken");
+  expect(keys).toEqual(["claim/3"]);
+});

@@ -172,11 +172,7 @@ export class Queue {
     for (let count = 1; ; ) {
       const { ids, revision } = await readAgainIfCompacted(() => this.#firstFree(count, signal), signal);
       if (ids.length === 0) {
-        // Waits for a new job, or for the end of a claim.
-        const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
-        await untilChange(changes, ({ type, key }) =>
-          textFrom(key).startsWith(type === "put" ? "job/" : "claim/"),
-        );
+        await this.#untilFreeJob(revision, signal);
         continue;
       }
       try {
@@ -189,6 +185,19 @@ export class Queue {
       }
       count = this.#candidates;
     }
+  }
+
+  /** Waits for a change after the revision that may free a job: a push, or the end of a claim whose job is not done. */
+  async #untilFreeJob(revision: bigint, signal: AbortSignal): Promise<void> {
+    const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
+    // A worker that is done deletes the job, and directly after it the claim.
+    let doneClaim: string | undefined;
+    await untilChange(changes, ({ type, key: bytes }) => {
+      const key = textFrom(bytes);
+      if (type === "put") return key.startsWith("job/");
+      if (key.startsWith("job/")) doneClaim = `claim/${key.slice("job/".length)}`;
+      return key.startsWith("claim/") && key !== doneClaim;
+    });
   }
 
   /** The first `count` jobs without a claim. Each worker has one claim, so at most that many more jobs have to be read. */
