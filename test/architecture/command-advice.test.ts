@@ -28,6 +28,29 @@ function unknownWord(words: readonly string[]): string | undefined {
   return undefined;
 }
 
+/** Parses a command line without running it. */
+async function usageError(words: readonly string[]): Promise<string | undefined> {
+  const parser = program();
+  const idle = (command: Command): void => {
+    if (command.commands.length === 0) command.action(() => {});
+    command.commands.forEach(idle);
+  };
+  idle(parser);
+  return parser.parseAsync(words, { from: "user" }).then(
+    () => undefined,
+    (error: Error) => error.message,
+  );
+}
+
+/** Commands that a file names without advising them, or that it completes after the closing quote. */
+const onlyNamed: Readonly<Record<string, readonly string[]>> = {
+  "client/src/cli/backup/recover-command.ts": ["recover"],
+  "client/src/cli/certificates/make-certificates.ts": ["bootstrap"],
+  "client/src/cli/exit-codes.ts": ["bootstrap"],
+  "replica/src/main.ts": ["bootstrap", "member add", "restore", "recover"],
+  "replica/src/restore/restore-mark.ts": ["restore", "recover"],
+};
+
 /** Sentences that begin with the product's name. */
 const prose = /^(?:call|is)\b/;
 
@@ -51,6 +74,19 @@ describe("advice", () => {
     expect(wrong).toEqual([]);
   });
 
+  it("in messages has every argument and option that the command requires", async () => {
+    const incomplete: string[] = [];
+    for (const { path } of sources) {
+      const code = readRepositoryFile(path).replace(/^\s*(?:\/\/|\/?\*).*$/gm, "");
+      for (const command of commandsIn(code.replace(/\$\{[^}]*\}/g, "$$"))) {
+        if (onlyNamed[path]?.includes(command)) continue;
+        const error = await usageError(command.split(/\s+/));
+        if (/required|missing/.test(error ?? "")) incomplete.push(`${path}: rstore ${command}: ${error}`);
+      }
+    }
+    expect(incomplete).toEqual([]);
+  });
+
   it("never runs an unrelated package of this name from npm's registry", () => {
     const fetching = sources.filter(({ path }) =>
       /(?<!\/\/.*|\* .*)npx rstore/.test(readRepositoryFile(path)),
@@ -71,14 +107,8 @@ describe("advice", () => {
     visit(program());
     expect(examples.length).toBeGreaterThan(25);
     for (const example of examples) {
-      const parser = program();
-      const idle = (command: Command): void => {
-        if (command.commands.length === 0) command.action(() => {});
-        command.commands.forEach(idle);
-      };
-      idle(parser);
       const words = example.replace(/ (?:[<>]|&&) .*$/, "").split(" ");
-      await expect(parser.parseAsync(words, { from: "user" }), example).resolves.toBeDefined();
+      expect(await usageError(words), example).toBeUndefined();
     }
   });
 });

@@ -41,7 +41,7 @@ export function addBackupCommands(program: Command, io: CliIo): void {
     .command("delete")
     .description("delete backups by name, or all that are no longer needed")
     .argument("<place>", "a folder or s3://bucket/prefix")
-    .argument("[names...]", "names from `rstore backup list`")
+    .argument("[names...]", "names from `rstore backup list PLACE`")
     .option(
       "--keep <duration>",
       "keep what a restore to any time within this duration needs",
@@ -119,7 +119,8 @@ function refuseFollowOptions(command: Command): void {
   for (const name of ["keep", "every", "fullEvery", "statusListen"]) {
     if (command.getOptionValueSource(name) !== "cli") continue;
     const flag = command.options.find((option) => option.attributeName() === name)?.long;
-    const advice = name === "keep" ? ": after a single backup, run `rstore backup delete` with --keep" : "";
+    const advice =
+      name === "keep" ? ": after a single backup, run `rstore backup delete PLACE --keep DURATION`" : "";
     command.error(`error: option '${flag}' needs --follow${advice}`);
   }
 }

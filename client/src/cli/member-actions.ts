@@ -235,7 +235,7 @@ export async function invite(context: CommandContext, ttlMs: number): Promise<vo
   const send = async (leader: MembershipClient): Promise<boolean> => {
     const { version, peerUrl } = await leader.identity();
     if (version !== "0.1.0") return leader.invite(digest, ttlMs);
-    const message = `the leader at ${peerUrl} has version 0.1.0, which has no invitations: add the replica with \`rstore member add\``;
+    const message = `the leader at ${peerUrl} has version 0.1.0, which has no invitations: add the replica with \`rstore member add --peer-url URL\``;
     throw new CliError(exitCodes.error, message);
   };
   const isNeeded = await context.withClient((client) => atLeader(client, send, peerOptions(context)));

@@ -3,7 +3,7 @@ import { type Finding, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { orderedSlots, reportedId, type View } from "./view.ts";
 
-const wayOut = "delete keys and compact the history (spec.compaction, `rstore compact`)";
+const wayOut = "delete keys and compact the history (spec.compaction, `rstore compact REVISION`)";
 
 /** Reports members that refuse puts, or would refuse them as leaders. They serve everything else (B11). */
 export function findFullStore(view: View): readonly Finding[] {

@@ -120,7 +120,8 @@ async function verifyOwn(token: string, key: Uint8Array): Promise<VerifiedToken>
   return { user: sub!, sinceRevision: Number(since), expiresMs: exp! * 1000, verifiedBy: key };
 }
 
-const ADVICE = "an administrator can add it with `rstore access set-issuer`";
+const ADVICE =
+  "an administrator can add it with `rstore access set-issuer ISSUER --audience NAME --keys FILE`";
 
 function shown(text: string): string {
   return JSON.stringify(text.slice(0, 200));
@@ -128,6 +129,6 @@ function shown(text: string): string {
 
 /** The API server has a new key, which reaches the store a moment later. */
 export function unknownKey({ issuer }: Pick<Issuer, "issuer">): ReplicaError {
-  const message = `the token was signed with a key of ${issuer} that the store does not know yet: try again in a moment. Outside of Kubernetes, an administrator must store the new keys with \`rstore access set-issuer\``;
+  const message = `the token was signed with a key of ${issuer} that the store does not know yet: try again in a moment. Outside of Kubernetes, an administrator must store the new keys with \`rstore access set-issuer ISSUER --audience NAME --keys FILE\``;
   return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token key" } });
 }

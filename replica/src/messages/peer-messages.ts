@@ -115,7 +115,8 @@ export const peerMessages = defineMessages({
     text: "the peer URL of member {peer} cannot be used: {peerUrl}",
     fields: { peer: "the member with this address", peerUrl: "the address in the configuration" },
     meaning: "The address is not of the form http://host:port, so the member cannot be reached.",
-    action: "Replace the member by a replica with a valid URL: `rstore member add --replace`.",
+    action:
+      "Replace the member by a replica with a valid URL: `rstore member add --peer-url URL --replace MEMBER`.",
   },
   "peer.accept.failed": {
     level: "warn",

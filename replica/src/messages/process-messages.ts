@@ -20,7 +20,8 @@ export const processMessages = defineMessages({
     },
     meaning:
       "The data directory is open. A blank replica waits to be bootstrapped or added. A removed one serves nothing.",
-    action: "If the replica stays blank: `rstore bootstrap` or `rstore member add`.",
+    action:
+      "If the replica stays blank: `rstore bootstrap --peer-url URL` or `rstore member add --peer-url URL`.",
   },
   "replica.started": {
     level: "info",
@@ -80,7 +81,7 @@ export const processMessages = defineMessages({
     meaning:
       "With `--join`, the replica asks for a place in the cluster about once a second until it has a vote.",
     action:
-      "None if it joins soon. Otherwise follow the reason: `rstore bootstrap` creates the cluster, once, and `rstore member invite` prints a token.",
+      "None if it joins soon. Otherwise follow the reason: `rstore bootstrap --peer-url URL` creates the cluster, once, and `rstore member invite` prints a token.",
   },
   "replica.joined": {
     level: "info",
@@ -94,7 +95,7 @@ export const processMessages = defineMessages({
     text: "could not leave the cluster and stays a member: {why}",
     fields: { why: "the last refusal or failure" },
     meaning: "With `--leave`, the replica tried to leave before it stopped.",
-    action: "`rstore member remove` if it does not come back.",
+    action: "`rstore member remove MEMBER` if it does not come back.",
   },
   "replica.removed": {
     level: "warn",
@@ -102,7 +103,7 @@ export const processMessages = defineMessages({
     fields: { index: "of the configuration that removed it" },
     meaning: "A committed configuration has removed this member. It no longer takes part.",
     action:
-      "None if this was intended. To use its volume for a new member: `rstore reset`, then `rstore member add`.",
+      "None if this was intended. To use its volume for a new member: `rstore reset --peer-url URL`, then `rstore member add --peer-url URL`.",
   },
   "replica.reset": {
     level: "warn",

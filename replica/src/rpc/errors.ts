@@ -202,7 +202,8 @@ const accessProblems: Record<AccessProblem, string> = {
   "role-exists": "a role with this name already exists",
   "role-not-found": "the role does not exist; see `rstore role list`",
   "role-not-granted": "the user does not have this role",
-  "permission-not-granted": "the role has no permission for exactly this key or range; see `rstore role get`",
+  "permission-not-granted":
+    "the role has no permission for exactly this key or range; see `rstore role get NAME`",
   "issuer-not-found": "the issuer is not known; see `rstore access status`",
 };
 

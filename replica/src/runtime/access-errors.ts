@@ -1,7 +1,7 @@
 import { ReplicaError } from "./replica-api.ts";
 
 export function permissionDenied(missing = "do this"): ReplicaError {
-  const message = `the user has no right to ${missing}: \`rstore role get\` shows what its roles permit`;
+  const message = `the user has no right to ${missing}: \`rstore user get NAME\` shows what its roles permit`;
   return new ReplicaError("permission-denied", message, { outcome: "not-applied" });
 }
 
@@ -53,7 +53,7 @@ export function usersMissing(why: string): ReplicaError {
 
 /** The client has a valid certificate or token, but there is no user of that name yet. */
 export function userUnknown(name: string): ReplicaError {
-  const message = `there is no user ${JSON.stringify(name)}: an administrator can create it with \`rstore user add --no-password\``;
+  const message = `there is no user ${JSON.stringify(name)}: an administrator can create it with \`rstore user add NAME --no-password\``;
   return new ReplicaError("permission-denied", message, {
     outcome: "not-applied",
     detail: { subject: "user" },

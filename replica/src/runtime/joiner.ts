@@ -91,7 +91,7 @@ export class Joiner {
     if (other?.clusterId === undefined) return this.#refuseRivalBootstrap(answers);
     throw new ReplicaError(
       "already-initialized",
-      `${other.peerUrl}, which this replica is to join, belongs to cluster ${formatId(other.clusterId)}: a bootstrap here would create a second, empty cluster. The replica joins that cluster by itself as soon as a majority of its voters is up. If their disks are lost for good, "rstore recover" makes a new cluster of what is left`,
+      `${other.peerUrl}, which this replica is to join, belongs to cluster ${formatId(other.clusterId)}: a bootstrap here would create a second, empty cluster. The replica joins that cluster by itself as soon as a majority of its voters is up. If their disks are lost for good, "rstore recover FOLDER" makes a new cluster of what is left`,
       { outcome: "not-applied" },
     );
   }
@@ -230,5 +230,5 @@ function whyNotJoined(error: unknown): string {
     return `this replica's certificate is not valid for the host of its --peer-advertise: change that setting, or make a certificate with "rstore certificates HOST"`;
   }
   if (message !== "HTTP status 404") return message;
-  return `it does not know the call to join (${message}). If it is a member of version 0.1.0, add this replica with "rstore member add"; otherwise check the port in --join`;
+  return `it does not know the call to join (${message}). If it is a member of version 0.1.0, add this replica with "rstore member add --peer-url URL"; otherwise check the port in --join`;
 }

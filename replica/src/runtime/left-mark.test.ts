@@ -7,6 +7,6 @@ test("a member that leaves with a full disk ends with the code of a full disk, a
     throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
   };
   const mark = new LeftMark({ writeFileDurably } as unknown as FileSystem, "data");
-  const expected = { reason: "diskFull", message: expect.stringContaining('"rstore reset"') };
+  const expected = { reason: "diskFull", message: expect.stringContaining('"rstore reset --peer-url URL"') };
   expect(() => mark.write(4n)).toThrow(expect.objectContaining(expected));
 });

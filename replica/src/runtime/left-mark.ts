@@ -20,7 +20,7 @@ export class LeftMark {
     try {
       this.#files.writeFileDurably(this.#path, formatId(member));
     } catch (cause) {
-      const message = `the member has left its cluster, but can't record that it did so by itself (${(cause as Error).message}): it joins again only after "rstore reset"`;
+      const message = `the member has left its cluster, but can't record that it did so by itself (${(cause as Error).message}): it joins again only after "rstore reset --peer-url URL"`;
       throw new FatalError(diskReason(cause) ?? "diskFailed", message, { cause });
     }
   }

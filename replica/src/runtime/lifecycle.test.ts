@@ -104,7 +104,7 @@ describe("what a replica is", () => {
     waitsForFiles.mockReturnValue(true);
     expect(stalled()).toMatch(/stores nothing: too many files are open/);
     lifecycle.removedAt(5n);
-    expect(replica.readiness()).toEqual([expect.stringContaining('"rstore reset"')]);
+    expect(replica.readiness()).toEqual([expect.stringContaining('"rstore reset --peer-url URL"')]);
   });
 
   test("a replica that is stopping is not ready while it transfers its leadership", async () => {

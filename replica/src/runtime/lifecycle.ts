@@ -140,7 +140,7 @@ export class Lifecycle {
     const index = this.#removedIndex;
     return new ReplicaError(
       "member-removed",
-      `member ${formatId(memberId)} was removed from the cluster: reset it ("rstore reset") before it can join again`,
+      `member ${formatId(memberId)} was removed from the cluster: reset it ("rstore reset --peer-url URL") before it can join again`,
       { outcome: "not-applied", ...(index === undefined ? {} : { detail: { index } }) },
     );
   }
@@ -164,8 +164,8 @@ export class Lifecycle {
     }
     const next =
       this.#parts.config.join === ""
-        ? 'on Kubernetes the operator adds it to its cluster; elsewhere add it ("rstore member add"), or bootstrap the first replica of a new cluster ("rstore bootstrap")'
-        : 'it joins its cluster when a majority of the voters there is up, or when a new cluster is bootstrapped on one replica ("rstore bootstrap")';
+        ? 'on Kubernetes the operator adds it to its cluster; elsewhere add it ("rstore member add --peer-url URL"), or bootstrap the first replica of a new cluster ("rstore bootstrap --peer-url URL")'
+        : 'it joins its cluster when a majority of the voters there is up, or when a new cluster is bootstrapped on one replica ("rstore bootstrap --peer-url URL")';
     throw new ReplicaError("not-initialized", `the replica is blank: ${next}`, { outcome: "not-applied" });
   }
 

@@ -172,7 +172,8 @@ export class Replica implements ReplicaApi, StateReads {
     const lifecycle = this.#lifecycle;
     if (lifecycle.leaving) return ["stopping"];
     if (lifecycle.resetting) return ["the replica is being reset"];
-    if (lifecycle.isRemoved) return ['removed from the cluster: "rstore reset" lets it join again'];
+    if (lifecycle.isRemoved)
+      return ['removed from the cluster: "rstore reset --peer-url URL" lets it join again'];
     if (lifecycle.recovery !== undefined) return ["the store was lost and is being fetched from a peer"];
     return (
       lifecycle.member?.readiness.problems(cuts) ?? ["not initialised: the replica belongs to no cluster"]

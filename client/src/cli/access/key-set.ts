@@ -9,7 +9,7 @@ export function keySetFrom(bytes: Uint8Array): string {
   const text = decodeText(bytes);
   const keys = keysIn(text);
   if (keys?.length === 0) {
-    const advice = "To accept no tokens of the issuer, use `rstore access delete-issuer`";
+    const advice = "To accept no tokens of the issuer, use `rstore access delete-issuer ISSUER`";
     throw new CliError(exitCodes.usage, `the key set has no key. ${advice}`);
   }
   // The fields of private and symmetric keys (RFC 7518 §6).

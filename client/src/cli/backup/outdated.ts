@@ -47,7 +47,7 @@ export async function outdated(
 export function futureWarning(entries: readonly BackupEntry[], nowMs = Date.now()): string | undefined {
   const [first] = entries.filter(({ timeMs }) => timeMs > nowMs + AHEAD_MAX_MS).sort(compare);
   if (first === undefined) return undefined;
-  return `${first.name} has a time in the future, so --keep deletes no later backup of its cluster. Check the clocks of this machine and of the members. If the backup's time is wrong, make a new full copy, and remove the backups with future times and their increments with \`rstore backup delete\``;
+  return `${first.name} has a time in the future, so --keep deletes no later backup of its cluster. Check the clocks of this machine and of the members. If the backup's time is wrong, make a new full copy, and remove the backups with future times and their increments with \`rstore backup delete PLACE NAME\``;
 }
 
 /** Backups of the same revision can differ in their users and roles. A full copy replaces an increment of its time. */

@@ -270,7 +270,7 @@ const degraded = {
     meaning:
       "The store has reached its quota. Puts are refused (507). Reads, deletes and compaction are served.",
     action:
-      "Raise `spec.limits.storeQuota`, or `spec.storage.size`, of which the quota is a part by default. Or delete keys and compact (`rstore compact`, `spec.compaction`).",
+      "Raise `spec.limits.storeQuota`, or `spec.storage.size`, of which the quota is a part by default. Or delete keys and compact (`rstore compact REVISION`, `spec.compaction`).",
   },
   DiskFull: {
     meaning:

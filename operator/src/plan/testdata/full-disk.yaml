@@ -4,7 +4,7 @@ given:
   slots: [ { says: no-room a }, { says: member b }, { says: member c } ]
 steps: []
 conditions:
-  Degraded: "True DiskFull: puts are refused because the disk is almost full: slot 0; delete keys and compact the history (spec.compaction, `rstore compact`), remove other files from the disk, or raise spec.storage.size"
+  Degraded: "True DiskFull: puts are refused because the disk is almost full: slot 0; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
 ---
 title: "a follower's disk is full: puts are served"
 given:
@@ -12,4 +12,4 @@ given:
   slots: [ { says: no-room a }, { says: member b }, { says: member c } ]
 steps: []
 conditions:
-  Degraded: "True DiskFull: the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact`), remove other files from the disk, or raise spec.storage.size"
+  Degraded: "True DiskFull: the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"

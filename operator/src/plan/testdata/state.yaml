@@ -45,7 +45,7 @@ given:
     - { says: member c }
 steps: []
 conditions:
-  Degraded: "True StoreFull: puts are refused because the store has reached its quota: slots 0, 1; raise spec.limits.storeQuota, or spec.storage.size if the quota is the default (a part of it); or delete keys and compact the history (spec.compaction, `rstore compact`)"
+  Degraded: "True StoreFull: puts are refused because the store has reached its quota: slots 0, 1; raise spec.limits.storeQuota, or spec.storage.size if the quota is the default (a part of it); or delete keys and compact the history (spec.compaction, `rstore compact REVISION`)"
 ---
 title: "a full disk of a paused store is reported"
 given:
@@ -58,7 +58,7 @@ given:
 steps: []
 conditions:
   Progressing: "False Paused: spec.paused is set: only the disruption budget is updated"
-  Degraded: "True DiskFull: puts are refused because the disk is almost full: slot 0; delete keys and compact the history (spec.compaction, `rstore compact`), remove other files from the disk, or raise spec.storage.size"
+  Degraded: "True DiskFull: puts are refused because the disk is almost full: slot 0; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
 ---
 title: "a paused store is not changed"
 given:
