@@ -95,7 +95,13 @@ export class Member {
       metrics,
     });
     this.reads = new LinearizableReads(limits, () => clock.nowMs(), metrics);
-    this.readiness = new Readiness({ clock, limits, reads: this.reads, electionTimeoutMs });
+    this.readiness = new Readiness({
+      clock,
+      limits,
+      reads: this.reads,
+      electionTimeoutMs,
+      lacksRoomForSnapshot: () => this.snapshots.receiver.lacksRoom,
+    });
     this.watches = new WatchDesk({
       ...parts,
       machine: this.machine,

@@ -11,15 +11,18 @@ const behind = "has not caught up since its start";
 let clock: ManualClock;
 let reads: LinearizableReads;
 let readiness: Readiness;
+let lacksRoom: boolean;
 
 beforeEach(() => {
   clock = new ManualClock();
   reads = new LinearizableReads(limits, () => clock.nowMs());
+  lacksRoom = false;
   readiness = new Readiness({
     clock,
     limits,
     reads,
     electionTimeoutMs: cutOffMs / limits.cutOffTimeouts,
+    lacksRoomForSnapshot: () => lacksRoom,
   });
 });
 
@@ -124,4 +127,13 @@ test("an election does not make a member unready, but three election timeouts wi
   expect(readiness.problems("long")).toEqual([]);
   readiness.leaderIs("unknown");
   expect(readiness.problems("long"), "each period without a leader starts again").toEqual([]);
+});
+
+test("a member whose disk has no room for a snapshot says so, and not that it catches up", async () => {
+  readiness.leaderIs("reachable");
+  readiness.snapshotOffered();
+  lacksRoom = true;
+  expect(readiness.problems("long")).toEqual([expect.stringMatching(/^is behind the leader.*no room/)]);
+  await catchUp();
+  expect(readiness.problems("long")).toEqual([]);
 });

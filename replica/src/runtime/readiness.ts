@@ -1,12 +1,14 @@
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
+import { NO_ROOM_FOR_SNAPSHOT } from "./snapshot-receiver.ts";
 
 interface ReadinessParts {
   readonly clock: Clock;
   readonly limits: RuntimeLimits;
   readonly reads: LinearizableReads;
   readonly electionTimeoutMs: number;
+  readonly lacksRoomForSnapshot: () => boolean;
 }
 
 /** On a link that works in one direction a member hears the heartbeats of its leader, but can't reach it. */
@@ -101,7 +103,9 @@ export class Readiness {
       const hasLeader = this.#leader !== "unknown";
       problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }
-    if (!this.isCaughtUp) problems.push(behindProblems[this.#behindSince]);
+    if (this.needsSnapshot && this.#parts.lacksRoomForSnapshot()) {
+      problems.push(`is behind the leader, and ${NO_ROOM_FOR_SNAPSHOT}`);
+    } else if (!this.isCaughtUp) problems.push(behindProblems[this.#behindSince]);
     return problems;
   }
 }

@@ -174,7 +174,7 @@ export class Replica implements ReplicaApi, StateReads {
     if (lifecycle.resetting) return ["the replica is being reset"];
     if (lifecycle.isRemoved)
       return ['removed from the cluster: "rstore reset --peer-url URL" lets it join again'];
-    if (lifecycle.recovery !== undefined) return ["the store was lost and is being fetched from a peer"];
+    if (lifecycle.recovery !== undefined) return [lifecycle.recovery.problem];
     return (
       lifecycle.member?.readiness.problems(cuts) ?? ["not initialised: the replica belongs to no cluster"]
     );

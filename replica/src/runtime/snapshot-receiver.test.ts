@@ -224,3 +224,15 @@ test("failed transfers are counted, and the bytes of successful ones", async () 
   full.receiver.offered(offerAt(10n));
   await expect.poll(() => metrics.snapshotInstalls.labels({ result: "failed" }).value).toBe(1);
 });
+
+test("a lack of room is reported until a transfer can begin", async () => {
+  const { receiver, sink } = createReceiver(oneChunk);
+  sink.readAgain = () => Promise.reject(new StorageError("noSpace", "no room"));
+  receiver.offered(offerAt(10n));
+  await expect.poll(() => receiver.busy).toBe(false);
+  expect(receiver.lacksRoom).toBe(true);
+  sink.readAgain = async () => {};
+  receiver.offered(offerAt(10n));
+  expect(receiver.lacksRoom).toBe(true);
+  await expect.poll(() => receiver.lacksRoom).toBe(false);
+});

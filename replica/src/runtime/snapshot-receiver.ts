@@ -20,6 +20,10 @@ interface SnapshotReceiverParts {
   readonly failed: (error: unknown) => void;
 }
 
+/** The end of the problem that a replica reports while `lacksRoom` holds. */
+export const NO_ROOM_FOR_SNAPSHOT =
+  "the disk has no room for the snapshot that it needs: remove other files, or enlarge the disk";
+
 interface Fetch {
   readonly offer: SnapshotOffer;
   /** Aborted when another offer replaces this one. */
@@ -40,6 +44,7 @@ export class SnapshotReceiver {
   /** The received snapshot, until it is installed or dropped. Its file must not change meanwhile (A16). */
   #received: ReceivedSnapshot | undefined;
   #taken = false;
+  #lacksRoom = false;
   #stopped = false;
 
   constructor(parts: SnapshotReceiverParts) {
@@ -49,6 +54,11 @@ export class SnapshotReceiver {
   /** Whether a snapshot is being fetched and data arrives. */
   get progressing(): boolean {
     return this.#fetching !== undefined && !this.#isStalled(this.#fetching);
+  }
+
+  /** Whether the last transfer failed because the disk has no room, and none has begun since. */
+  get lacksRoom(): boolean {
+    return this.#lacksRoom;
   }
 
   /** Whether a snapshot is being fetched or installed. */
@@ -92,6 +102,7 @@ export class SnapshotReceiver {
         if (this.#stopped) return;
         metrics.snapshotInstalls.labels({ result: "failed" }).increment();
         if (!(error instanceof StorageError)) return failed(error);
+        this.#lacksRoom = error.code === "noSpace";
         logger.record("snapshot.fetch.failed", { reason: error.code, message: error.message });
       })
       .finally(() => {
@@ -163,6 +174,7 @@ export class SnapshotReceiver {
     let fruitless = 0;
     while (!this.#isOver(fetch)) {
       let offset = await sink.begin(offer, () => this.#readsAgain(fetch));
+      this.#lacksRoom = false;
       await fetch.showing;
       const startedAt = offset;
       try {

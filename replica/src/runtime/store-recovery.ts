@@ -7,7 +7,7 @@ import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { PeerDirectory } from "./peer-directory.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
-import { SnapshotReceiver } from "./snapshot-receiver.ts";
+import { NO_ROOM_FOR_SNAPSHOT, SnapshotReceiver } from "./snapshot-receiver.ts";
 
 interface RecoveryParts {
   readonly directory: DataDirectory;
@@ -54,6 +54,13 @@ export class StoreRecovery {
       received: ({ snapshot }) => this.#install(snapshot),
       failed,
     });
+  }
+
+  /** Why the replica does not serve. */
+  get problem(): string {
+    return this.#receiver.lacksRoom
+      ? `the store was lost, and ${NO_ROOM_FOR_SNAPSHOT}`
+      : "the store was lost and is being fetched from a peer";
   }
 
   start(): void {
