@@ -330,11 +330,17 @@ describe("the cluster", () => {
   });
 
   test("status tells how to create a cluster while there is none", async () => {
-    fake.hooks.maintenance = { status: () => ({ header: fake.header(), role: Role.UNINITIALIZED }) };
+    const header = { ...fake.header(), clusterId: 0n };
+    fake.hooks.maintenance = { status: () => ({ header, role: Role.UNINITIALIZED }) };
     const { stderr } = await rstore(at("status", "--only"));
     expect(stderr).toContain('run "rstore bootstrap --peer-url http://HOST:4101" once');
     expect(stderr).toContain("if the cluster exists already, don't");
     expect(stderr).not.toContain("majority");
+  });
+
+  test("status advises no new cluster for a member that fetches its store again", async () => {
+    fake.hooks.maintenance = { status: () => ({ header: fake.header(), role: Role.UNINITIALIZED }) };
+    expect(await rstore(at("status", "--only"))).toMatchObject({ code: 0, stderr: "" });
   });
 
   test("status names a lost majority while a member on a new disk shares the URL of its former self", async () => {

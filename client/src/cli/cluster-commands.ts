@@ -71,6 +71,8 @@ function addStatus(program: Command, io: CliIo): void {
       if (split !== undefined) context.progress(split);
       if (all.every(({ result }) => result === undefined)) throw noneReached(context, endpoints);
       if (all.every(({ result }) => result?.role === "uninitialized")) {
+        // A member that fetches its store again has a cluster, but no role.
+        if (all.some(({ result }) => result?.header.clusterId !== 0n)) return;
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
         context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
         context.progress(
