@@ -29,7 +29,7 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("unknownCommand", message, { cause: error });
   }
   if (error instanceof DivergedError) {
-    const why = `${error.message}. Compare all members with \`rstore hash\`. If only this one differs: keep its data directory for an examination, remove the member and add a new, empty one. If most replicas end like this: the leader's state is the wrong one, so transfer leadership first`;
+    const why = `${error.message}. Compare all members with \`rstore hash\`. If only this one differs: keep its data directory for an examination, remove the member and add a new, empty one. If most replicas end like this: the leader's state is the wrong one, so stop the writers, start these replicas again, and transfer leadership first`;
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {
