@@ -51,8 +51,8 @@ export function isSettled(list: MemberList): boolean {
 }
 
 /**
- * Whether the list has the change, or will have it when the change in progress ends. It may have other changes, too,
- * unless they give other voters than the named ones.
+ * Whether the list has the change, or will have it when the change in progress ends. The list may have other changes, too.
+ * If the change names all voters, the list must have exactly those.
  */
 export function hasChange(
   list: MemberList,

@@ -674,7 +674,7 @@ test("reset is sent to a removed member, but never to a present one", async () =
   expect(asked).toHaveLength(1);
 });
 
-test("a reset that another command has made first says why the member has another id", async () => {
+test("reset says why the id has changed if another command has just reset the replica", async () => {
   newcomer.hooks.membership!.getIdentity = () => identity({ clusterId: 0xc1n });
   newcomer.hooks.membership!.reset = () => {
     throw wireError(Reason.WRONG_MEMBER, Outcome.NOT_APPLIED);

@@ -22,8 +22,8 @@ const takeAgainMs = 200;
 /** All jobs of a call are put in one transaction, which has a limit. */
 const pushMax = 100;
 /**
- * A worker that has lost a job to another worker asks for the first free one of this many jobs. If all workers asked only
- * for the first job, each round of reads and writes would serve one of them.
+ * How many jobs a worker tries in one transaction after another worker has claimed its first choice. If all workers tried
+ * only the first job, just one of them would succeed per attempt.
  */
 const candidatesMax = 16;
 

@@ -75,8 +75,8 @@ async function removeSelf(
 }
 
 /**
- * A successor that gives leadership back is leaving, too. If both chose each other again, neither would be removed.
- * NO_MEMBER selects the voter with the longest log.
+ * Prefers a voter that has not been the successor yet. An earlier successor has given leadership back, so it is probably
+ * leaving, too, and the two would pass leadership back and forth. NO_MEMBER selects the voter with the longest log.
  */
 function nextSuccessor(
   { members, progress }: MemberListing,

@@ -20,7 +20,7 @@ interface SnapshotReceiverParts {
   readonly failed: (error: unknown) => void;
 }
 
-/** The end of the problem that a replica reports while `lacksRoom` holds. */
+/** Part of the replica's status while {@link SnapshotReceiver.lacksRoom} is true. */
 export const NO_ROOM_FOR_SNAPSHOT =
   "the disk has no room for the snapshot that it needs: remove other files, or enlarge the disk";
 
