@@ -80,6 +80,7 @@ it("a service account has exactly the rights of the spec", () => {
   const roles = [{ name: web, permissions: [{ ...all, right: Right.READ_WRITE }, ...others] }];
   const fewer = { ...account, keys: account.keys.slice(1) };
   expect(changes({ serviceAccounts: [fewer] }, { ...kept, users, roles })).toEqual([
+    ["grantKeys", { role: web, permission: expect.objectContaining({ right: Right.READ, toEnd: true }) }],
     [
       "revokeKeys",
       {
@@ -87,9 +88,37 @@ it("a service account has exactly the rights of the spec", () => {
         permission: expect.objectContaining({ key: expect.toSatisfy((key) => `${key}` === "app/") }),
       },
     ],
-    ["grantKeys", { role: web, permission: expect.objectContaining({ right: Right.READ, toEnd: true }) }],
     ["revokeRole", { user: web, role: "writer" }],
   ]);
+});
+
+const appKeys = { prefix: "app/", right: "ReadWrite" };
+const onlyRead = { ...appKeys, right: "Read" };
+
+it.each([
+  ["a wider prefix", [], { keys: [{ ...appKeys, prefix: "app" }] }, ["grant app", "revoke app/"]],
+  ["a role", [], { roles: ["new"] }, ["grantRole", "revoke app/"]],
+  ["another role", ["old"], { keys: [appKeys], roles: ["new"] }, ["grantRole", "revokeRole"]],
+  ["a role, in part", [], { keys: [onlyRead], roles: ["new"] }, ["grantRole", "grant app/"]],
+  [
+    "another prefix, in part",
+    [],
+    { keys: [onlyRead, { ...appKeys, prefix: "app/a" }] },
+    ["grant app/a", "grant app/"],
+  ],
+])("a service account keeps a right that moves to %s", (_, earlierRoles, rights, expected) => {
+  const users = [root, { name: web, roles: [web, ...earlierRoles] }];
+  const roles = [{ name: web, permissions: [granted[2]!] }];
+  const serviceAccounts = [{ namespace: "shop", name: "web", ...rights }];
+  const order = accessChanges(
+    { spec: { enabled: true, serviceAccounts }, issuer } as WantedAccess,
+    create(GetAccessResponseSchema, { ...kept, users, roles }),
+  ).map((change) =>
+    change.case === "grantKeys" || change.case === "revokeKeys"
+      ? `${change.case.replace("Keys", "")} ${change.value.permission?.key}`
+      : change.case,
+  );
+  expect(order).toEqual(expected);
 });
 
 it("a service account that was removed from the spec loses its user; those of others stay", () => {

@@ -22,6 +22,12 @@ export interface WantedAccess {
   readonly issuer: Pick<TokenIssuer, "issuer" | "audience" | "keys">;
 }
 
+/** Changes of one user or role, by whether they can take a right from it. */
+interface Changes {
+  readonly giving: readonly AccessChange[];
+  readonly taking: readonly AccessChange[];
+}
+
 const root = "root";
 /**
  * Users of service accounts are named after the subject of their tokens. A role of the same name marks users that the
@@ -44,10 +50,7 @@ export function accessChanges(
     ...(spec.enabled ? [] : changed),
     ...issuerChanges(issuer, present),
     ...removals(wanted, present),
-    ...[...wanted].flatMap(([name, accounts]) => [
-      ...roleChanges(name, accounts, present),
-      ...userChanges(name, accounts, present),
-    ]),
+    ...[...wanted].flatMap(([name, accounts]) => accountChanges(name, accounts, present)),
     ...(spec.enabled ? changed : []),
   ];
 }
@@ -73,11 +76,21 @@ function removals(wanted: ReadonlyMap<string, unknown>, { users, roles }: Presen
   ]);
 }
 
-function roleChanges(
-  role: string,
+/**
+ * Each change takes effect by itself, so new rights come before old ones go. Otherwise a right that moves to another range or
+ * role would be missing for a moment, which fails calls and ends watches.
+ */
+function accountChanges(
+  name: string,
   accounts: readonly ServiceAccount[],
-  { roles }: PresentAccess,
+  present: PresentAccess,
 ): AccessChange[] {
+  const role = roleChanges(name, accounts, present);
+  const user = userChanges(name, accounts, present);
+  return [...role.giving, ...user.giving, ...role.taking, ...user.taking];
+}
+
+function roleChanges(role: string, accounts: readonly ServiceAccount[], { roles }: PresentAccess): Changes {
   const found = roles.find(({ name }) => name === role);
   const before = new Map(found?.permissions.map((permission) => [rangeOf(permission), permission]));
   const wanted = new Map<string, Permission>();
@@ -88,35 +101,44 @@ function roleChanges(
   }
   const surplus = [...before].filter(([range]) => !wanted.has(range));
   const missing = [...wanted].filter(([range, { right }]) => before.get(range)?.right !== right);
-  return [
+  // A grant replaces the right that the role has to the same range.
+  const { added = [], reduced = [] } = Object.groupBy(missing, ([range, { right }]) =>
+    before.has(range) && right !== Right.READ_WRITE ? "reduced" : "added",
+  );
+  const grant = ([, permission]: [string, Permission]): AccessChange => ({
+    case: "grantKeys",
+    value: { role, permission },
+  });
+  const giving = [
     ...(found === undefined ? [{ case: "addRole", value: role } as const] : []),
+    ...added.map(grant),
+  ];
+  const taking = [
+    ...reduced.map(grant),
     ...surplus.map(
       ([, { key, rangeEnd, toEnd, right }]): AccessChange => ({
         case: "revokeKeys",
         value: { role, permission: { key, rangeEnd: toEnd ? new Uint8Array() : rangeEnd, toEnd, right } },
       }),
     ),
-    ...missing.map(([, permission]): AccessChange => ({ case: "grantKeys", value: { role, permission } })),
   ];
+  return { giving, taking };
 }
 
-function userChanges(
-  user: string,
-  accounts: readonly ServiceAccount[],
-  { users }: PresentAccess,
-): AccessChange[] {
+function userChanges(user: string, accounts: readonly ServiceAccount[], { users }: PresentAccess): Changes {
   const found = users.find(({ name }) => name === user);
   const before = found?.roles ?? [];
   const wanted = [...new Set([user, ...accounts.flatMap(({ roles }) => roles ?? [])])];
-  return [
+  const giving = [
     ...(found === undefined ? [{ case: "addUser", value: { user, password: "" } } as const] : []),
-    ...before
-      .filter((role) => !wanted.includes(role))
-      .map((role): AccessChange => ({ case: "revokeRole", value: { user, role } })),
     ...wanted
       .filter((role) => !before.includes(role))
       .map((role): AccessChange => ({ case: "grantRole", value: { user, role } })),
   ];
+  const taking = before
+    .filter((role) => !wanted.includes(role))
+    .map((role): AccessChange => ({ case: "revokeRole", value: { user, role } }));
+  return { giving, taking };
 }
 
 /** Access control needs a user root. The operator creates it without a password, so nobody can log in as root. */
