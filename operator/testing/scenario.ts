@@ -20,6 +20,7 @@ import type {
 export interface Scenario {
   readonly now?: number;
   readonly generation?: number;
+  readonly namespace?: string;
   readonly deleting?: boolean;
   readonly spec?: Partial<PlanSpec>;
   readonly status?: Partial<ReplicatedStoreStatus>;
@@ -98,6 +99,7 @@ export function inputFromScenario(scenario: Scenario): PlanInput {
   return {
     now: nowSeconds * 1_000,
     generation: scenario.generation ?? 1,
+    ...(scenario.namespace !== undefined && { namespace: scenario.namespace }),
     deleting: scenario.deleting ?? false,
     spec: {
       replicas,

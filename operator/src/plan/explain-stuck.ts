@@ -51,7 +51,8 @@ export function explainStuck({ input }: View, slot: Slot, name?: string): Findin
   const { report, index } = slot;
   if (report.kind !== "silent" || input.now - report.since < STUCK_AFTER_SECONDS * 1_000) return undefined;
   if (!isNodeThere(slot)) return undefined;
-  const look = `see \`kubectl describe pod${name === undefined ? "" : ` ${name}`}\``;
+  const namespace = input.namespace === undefined ? "" : ` --namespace ${input.namespace}`;
+  const look = `see \`kubectl describe${namespace} pod${name === undefined ? "" : ` ${name}`}\``;
   const what = describeStuck(slot, look);
   if (what === undefined) return undefined;
   return trouble("PodStuck", `the process of slot ${index} ${what}`);

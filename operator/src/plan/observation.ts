@@ -29,6 +29,8 @@ export interface PlanInput {
   readonly now: number;
   /** metadata.generation of the resource. */
   readonly generation: number;
+  /** For the commands that findings advise. Absent outside of Kubernetes. */
+  readonly namespace?: string;
   /** The resource is being deleted. */
   readonly deleting: boolean;
   /** With `deleting`: the objects of the store are to outlive the resource, as after `--cascade=orphan`. */

@@ -330,6 +330,7 @@ conditions:
 ---
 title: "a process that has not ended for ten minutes is trouble, even on a healthy node"
 given:
+  namespace: shop
   configuration: { voters: a b c, dead: b }
   slots:
     - { says: member a }
@@ -338,7 +339,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True PodStuck: the process of slot 1 has not ended for ten minutes: see `kubectl describe pod store-1`"
+  Degraded: "True PodStuck: the process of slot 1 has not ended for ten minutes: see `kubectl describe --namespace shop pod store-1`"
 ---
 title: "a member without a process for ten minutes is trouble"
 given:

@@ -32,7 +32,9 @@ it("a pod that has lost a label is reported, with the command that sets it", asy
   const client = await clientWith({ "demo-0": labels, "demo-1": others, "demo-3": {} });
   const { obstacles } = await readStoreObjects(client, store, resource);
   expect(obstacles.map(({ message }) => message)).toEqual([
-    expect.stringContaining("`kubectl label --overwrite pod demo-1 app.kubernetes.io/instance=demo`"),
+    expect.stringContaining(
+      "`kubectl label --namespace shop --overwrite pod demo-1 app.kubernetes.io/instance=demo`",
+    ),
   ]);
 });
 

@@ -32,7 +32,7 @@ async function findStrayPod(client: KubeClient, store: Store, name: string): Pro
     .filter(([key, value]) => metadata.labels?.[key] !== value)
     .map(([key, value]) => `${key}=${value}`);
   if (lacking.length === 0) return undefined;
-  const advice = `If it is a replica of this store, run \`kubectl label --overwrite pod ${name} ${lacking.join(" ")}\`. Otherwise delete it, or give this store another name`;
+  const advice = `If it is a replica of this store, run \`kubectl label --namespace ${store.namespace} --overwrite pod ${name} ${lacking.join(" ")}\`. Otherwise delete it, or give this store another name`;
   const message = `the Pod ${name} lacks the labels of this store, so the operator and the Services ignore it. ${advice}`;
   return { kind: "Pod", name, isPassing: false, message };
 }

@@ -102,6 +102,7 @@ export async function observe(parts: InputParts): Promise<Observation> {
   const input: PlanInput = {
     now: nowMs,
     generation: resource.metadata.generation ?? 0,
+    namespace: store.namespace,
     deleting: resource.metadata.deletionTimestamp !== undefined,
     // A missing finalizer does not rule out a deletion with `--cascade=orphan`. The garbage collector removes the owner
     // references first and its finalizer afterwards, so objects without an owner count, too.
