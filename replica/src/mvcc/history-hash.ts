@@ -3,9 +3,12 @@ import { RollingHash, xxh32 } from "./hash.ts";
 import type { Revision } from "./history.ts";
 import type { HistoryRecords } from "./history-records.ts";
 import { walkStates } from "./range.ts";
-import { contentOffsetOf, decodeState } from "./records.ts";
+import { contentOffsetOf, decodeState, eventKey } from "./records.ts";
 import { type StepBudget, StepMeter } from "./step-budget.ts";
 import type { KeyRange, RevisionRefusal } from "./types.ts";
+
+/** Any value would do: only a damaged store adds it to the hash. */
+const STATE_BEHIND = 1;
 
 export interface HashResult {
   readonly hash: bigint;
@@ -18,6 +21,9 @@ export interface HashResult {
  * revision, its newest event at or before it, in key order, and then every later event in order of revision. These are
  * the events that compaction keeps, whether or not it has removed the others yet. So members with the same data and the
  * same compacted revision have the same hash.
+ *
+ * Reads find a key through its state, not through its events. So a state that is missing, or older than an event of its
+ * key, changes the hash, too.
  *
  * The hash is computed in steps. Entries may be applied in between, but a further compaction ends it.
  */
@@ -86,6 +92,8 @@ export class HistoryHash {
       }
       meter.spend(record.length);
       this.#hash.mixEvent(revision, eventDigest(record));
+      const newest = this.#records.newestState(eventKey(record));
+      if (newest === undefined || newest.main < revision.main) this.#hash.mix(STATE_BEHIND);
     }
     this.#next = end;
   }

@@ -34,11 +34,17 @@ export class HistoryRecords {
   }
 
   #loadSlot(text: string, key: Uint8Array): KeySlot | undefined {
-    const record = this.overlay.get("cur", key) ?? this.overlay.get("idx", key);
-    if (record === undefined) return undefined;
-    const slot: KeySlot = { text, state: decodeState(record), held: undefined };
+    const state = this.newestState(key);
+    if (state === undefined) return undefined;
+    const slot: KeySlot = { text, state, held: undefined };
     this.#cache.add(slot);
     return slot;
+  }
+
+  /** Reads past the cache, and does not add to it. */
+  newestState(key: Uint8Array): KeyState | undefined {
+    const record = this.overlay.get("cur", key) ?? this.overlay.get("idx", key);
+    return record === undefined ? undefined : decodeState(record);
   }
 
   event(main: number, sub: number): EventRecord {

@@ -209,6 +209,36 @@ describe("hash of the history", () => {
     expect(x).toEqual(y);
   });
 
+  /** Three keys: one is changed, one is deleted, one stays. `before` is the disk before the change and the delete. */
+  function history() {
+    const backend = new MemoryBackend();
+    const store = new Store(backend);
+    for (const key of ["changed", "deleted", "same"]) put(store, key);
+    flush(store, backend);
+    const before = backend.fork();
+    put(store, "changed", "again");
+    remove(store, { start: bytes("deleted"), end: undefined });
+    flush(store, backend);
+    return { backend, before };
+  }
+
+  test("is the same in every version, because members of two versions are compared", () => {
+    expect(hash(new Store(history().backend))).toMatchObject({ hash: 8690151790685604933n });
+  });
+
+  test.each([
+    ["the state of a key is missing", "cur", "same", "missing"],
+    ["the state of a key is out of date", "cur", "changed", "old"],
+    ["a deleted key is back", "cur", "deleted", "old"],
+    ["the state of a deleted key is missing", "idx", "deleted", "missing"],
+  ] as const)("differs if %s, although all events are equal", (_name, table, name, damage) => {
+    const { backend, before } = history();
+    const intact = hash(new Store(backend));
+    const key = bytes(name);
+    backend.write([{ table, key, value: damage === "old" ? before.get(table, key) : undefined }]);
+    expect(hash(new Store(backend))).not.toEqual(intact);
+  });
+
   test("is not affected by later changes, but a compaction ends it", () => {
     const store = open();
     for (let i = 0; i < 20; i++) put(store, `k${i}`);

@@ -149,7 +149,7 @@ export class LongReads {
       if (this.#clock.nowMs() >= options.deadlineMs) {
         throw new ReplicaError(
           "deadline-exceeded",
-          "the history was not hashed before the deadline: allow more time",
+          "the history was not hashed before the deadline: allow more time, and raise the replica's --request-max-timeout-ms if that is shorter",
         );
       }
       await this.#turn();
