@@ -445,6 +445,17 @@ describe("the cluster", () => {
     expect((await rstore(at("hash", "--only"))).stdout).toContain("0000000000000008");
   });
 
+  test.each([
+    ["a blank replica", 0n, "the replica is blank"],
+    ["a member that fetches its lost store", 5n, "the member has no data to compare yet: the store was lost"],
+  ])("hash says why %s has no data", async (_name, clusterId, text) => {
+    const header = { ...fake.header(), clusterId };
+    fake.hooks.maintenance = {
+      status: () => ({ header, role: Role.UNINITIALIZED, problems: ["the store was lost"] }),
+    };
+    expect((await rstore(at("hash", "--only"))).stderr).toContain(text);
+  });
+
   test("hash gives a slow member the whole timeout, and not the 2 s of status", async () => {
     let timeoutMs = 0;
     fake.hooks.maintenance = {

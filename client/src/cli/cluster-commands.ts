@@ -70,9 +70,7 @@ function addStatus(program: Command, io: CliIo): void {
       const split = splitText(all.map(({ result }) => result));
       if (split !== undefined) context.progress(split);
       if (all.every(({ result }) => result === undefined)) throw noneReached(context, endpoints);
-      if (all.every(({ result }) => result?.role === "uninitialized")) {
-        // A member that fetches its store again has a cluster, but no role.
-        if (all.some(({ result }) => result?.header.clusterId !== 0n)) return;
+      if (all.every(({ result }) => isBlank(result))) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
         context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
         context.progress(
@@ -86,8 +84,15 @@ function addStatus(program: Command, io: CliIo): void {
     });
 }
 
+/** The role alone does not tell: a member is also "uninitialized" while it fetches its lost store from a peer. */
+function isBlank(status: ReplicaStatus | undefined): boolean {
+  return status?.role === "uninitialized" && status.header.clusterId === 0n;
+}
+
 /** Also if the others answer with empty disks, or as learners on new ones. */
 function isMajorityMissing(all: readonly (ReplicaStatus | undefined)[]): boolean {
+  // Replicas without a role know nothing about the other members.
+  if (all.every((one) => one?.role === "uninitialized")) return false;
   const members = all.filter((one) => one !== undefined && one.role !== "uninitialized");
   const voters = members.filter((one) => one?.role !== "learner");
   return voters.length * 2 <= all.length && members.every((one) => one?.header.leaderId === 0n);
@@ -220,11 +225,13 @@ function addHash(program: Command, io: CliIo): void {
     });
 }
 
-/** A blank replica has no revision, and would refuse the hash until the deadline. */
+/** A replica without a role has no revision, and would refuse the hash until the deadline. */
 async function memberStatus(client: Client, endpoint: string): Promise<ReplicaStatus> {
   const status = await client.status({ endpoint });
   if (status.role !== "uninitialized") return status;
-  throw new RstoreError("not-initialized", "the replica is blank, and has no data to compare");
+  if (isBlank(status))
+    throw new RstoreError("not-initialized", "the replica is blank, and has no data to compare");
+  throw new RstoreError("not-ready", `the member has no data to compare yet: ${status.problems.join("; ")}`);
 }
 
 /** The highest revision that every reachable member has applied. */

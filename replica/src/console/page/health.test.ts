@@ -1,5 +1,6 @@
+import { formatId } from "@rstore/proto/words/ids";
 import { describe, expect, it } from "vitest";
-import type { ConsoleMember, ConsoleState } from "../console-state.ts";
+import type { ConsoleMember, ConsoleSelf, ConsoleState } from "../console-state.ts";
 import { sampleMember, sampleReport, sampleState } from "../testing/sample-state.ts";
 import { judge, tolerated } from "./health.ts";
 
@@ -87,10 +88,26 @@ describe("judge", () => {
     );
   });
 
+  function as(role: string, over: Partial<ConsoleSelf> = {}): ConsoleState {
+    return sampleState({
+      self: { ...plain.self, role, ...over },
+      configuration: null,
+      store: null,
+      members: [],
+    });
+  }
+
+  it("advises no new cluster for a member that fetches its lost store", () => {
+    const notReady = ["the store was lost and is being fetched from a peer"];
+    expect(judge(as("uninitialized", { notReady }))).toEqual({
+      level: "warn",
+      headline: "Not serving",
+      details: "The store was lost and is being fetched from a peer.",
+    });
+  });
+
   it("describes a replica that is no member", () => {
-    const as = (role: string): ConsoleState =>
-      sampleState({ self: { ...plain.self, role }, configuration: null, store: null, members: [] });
-    expect(judge(as("uninitialized")).headline).toBe("Blank");
+    expect(judge(as("uninitialized", { clusterId: formatId(0n) })).headline).toBe("Blank");
     expect(judge(as("removed")).headline).toBe("Removed");
     expect(judge(as("starting")).headline).toBe("Starting");
     expect(judge(as("follower")).headline).toBe("Not serving");

@@ -10,6 +10,8 @@ export interface Verdict {
 /** A member with a larger lag counts as behind. */
 const LAG_MAX_ENTRIES = 10_000;
 
+const NO_CLUSTER = "0000000000000000";
+
 /** The health of the store, as seen by the replica that serves the page. */
 export function judge(state: ConsoleState): Verdict {
   return unserving(state) ?? quorumTrouble(state) ?? smallerTrouble(state) ?? healthy(state);
@@ -17,26 +19,18 @@ export function judge(state: ConsoleState): Verdict {
 
 function unserving({ self, configuration }: ConsoleState): Verdict | undefined {
   const why = self.notReady.join("; ");
-  switch (self.role) {
-    case "starting":
-      return { level: "unknown", headline: "Starting", details: `This replica is ${why}.` };
-    case "uninitialized":
-      return {
-        level: "unknown",
-        headline: "Blank",
-        details: "This replica belongs to no cluster: add it to its own, or bootstrap a new one on it.",
-      };
-    case "removed":
-      return { level: "unknown", headline: "Removed", details: "This replica was removed from its cluster." };
-    default:
-      return configuration === null
-        ? {
-            level: "warn",
-            headline: "Not serving",
-            details: sentence(why || "the replica is currently no member of a cluster"),
-          }
-        : undefined;
+  if (self.role === "starting")
+    return { level: "unknown", headline: "Starting", details: `This replica is ${why}.` };
+  if (self.role === "removed") {
+    return { level: "unknown", headline: "Removed", details: "This replica was removed from its cluster." };
   }
+  if (self.clusterId === NO_CLUSTER) {
+    const details = "This replica belongs to no cluster: add it to its own, or bootstrap a new one on it.";
+    return { level: "unknown", headline: "Blank", details };
+  }
+  if (configuration !== null) return undefined;
+  const details = sentence(why || "the replica is currently no member of a cluster");
+  return { level: "warn", headline: "Not serving", details };
 }
 
 function quorumTrouble({ store, members, configuration }: ConsoleState): Verdict | undefined {
