@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { createLogger } from "../log.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
-import type { DataDirectory } from "../storage/types.ts";
+import { type DataDirectory, StorageError } from "../storage/types.ts";
 import type { PeerTransport } from "../transport/types.ts";
 import { systemClock } from "./clock.ts";
 import { DiskRefusals } from "./disk-refusals.ts";
@@ -244,7 +244,12 @@ describe("what a replica is", () => {
     expect(failures).toEqual([]);
   });
 
-  test("a reset during the installation of a store starts no member (A7)", async () => {
+  /** Starts a member whose store was lost, and offers it a snapshot. */
+  function startRecovery(
+    over: Partial<Pick<DataDirectory, "install" | "reset">> & {
+      incoming?: Partial<DataDirectory["incoming"]>;
+    },
+  ): Lifecycle {
     const id = memberId();
     const configuration = {
       voters: [id, 5n],
@@ -254,26 +259,18 @@ describe("what a replica is", () => {
       context: Buffer.of(),
     };
     const snapshot = { index: 9n, term: 1n, configuration: { index: 1n, configuration } };
-    let installed = (): void => {};
     const { log, store, snapshots } = directory;
-    const blank = directory;
     const recovering: DataDirectory = {
       ...{ path, log, store, snapshots, notes: [] },
       identity: { ...directory.identity, clusterId },
       start: { kind: "needsSnapshot", minIndex: 9n, configuration: undefined, reason: "damaged" },
+      ...over,
       incoming: {
         begin: async () => 0,
         write: async () => {},
         finish: async () => ({ snapshotId: "1", snapshot, path }),
         abort: async () => {},
-      },
-      install: () =>
-        new Promise((resolve) => {
-          installed = resolve;
-        }),
-      reset: async () => {
-        installed();
-        return blank;
+        ...over.incoming,
       },
     } as Partial<DataDirectory> as DataDirectory;
     const parts = {
@@ -293,12 +290,38 @@ describe("what a replica is", () => {
     replica.start({ ...transport, fetchSnapshot });
     const offer = { snapshotId: "1", snapshot, sizeBytes: 1, checksum: Buffer.of(), requested: true };
     replica.recovery!.offered({ from: 5n, to: id, term: 1n, ...offer });
+    return replica;
+  }
+
+  test("a reset during the installation of a store starts no member (A7)", async () => {
+    let installed = (): void => {};
+    const replica = startRecovery({
+      install: () =>
+        new Promise((resolve) => {
+          installed = resolve;
+        }),
+      reset: async () => {
+        installed();
+        return directory;
+      },
+    });
     const begun = installed;
     await expect.poll(() => installed !== begun).toBe(true);
-    await replica.reset(clusterId, id, 12n);
+    await replica.reset(clusterId, memberId(), 12n);
     await new Promise((resolve) => setImmediate(resolve));
     expect(replica.member).toBeUndefined();
     expect(failures).toEqual([]);
+  });
+
+  test("a member whose store was lost tells callers if its disk has no room for the snapshot", async () => {
+    const begin = () => Promise.reject(new StorageError("noSpace", "no room"));
+    const replica = startRecovery({ incoming: { begin } });
+    expect(() => replica.expectMember()).toThrow("the store was lost and is being fetched from a peer");
+    await expect
+      .poll(() => replica.recovery!.problem)
+      .toContain("the store was lost, and the disk has no room");
+    expect(() => replica.expectMember()).toThrow("the disk has no room");
+    replica.recovery!.stop();
   });
 
   test("no member starts before the transport exists", async () => {

@@ -154,13 +154,9 @@ export class Lifecycle {
     if (this.#member !== undefined) return this.#member;
     if (this.isRemoved) throw this.#removedError();
     if (this.#recovery !== undefined) {
-      throw new ReplicaError(
-        "not-ready",
-        "the store of this member was lost and is being fetched from a peer: use another replica",
-        {
-          outcome: "not-applied",
-        },
-      );
+      throw new ReplicaError("not-ready", `use another replica, because ${this.#recovery.problem}`, {
+        outcome: "not-applied",
+      });
     }
     const next =
       this.#parts.config.join === ""

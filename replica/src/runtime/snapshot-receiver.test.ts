@@ -225,7 +225,7 @@ test("failed transfers are counted, and the bytes of successful ones", async () 
   await expect.poll(() => metrics.snapshotInstalls.labels({ result: "failed" }).value).toBe(1);
 });
 
-test("a lack of room is reported until a transfer can begin", async () => {
+test("lacksRoom is true after a transfer failed for a full disk, and false once the next one has begun", async () => {
   const { receiver, sink } = createReceiver(oneChunk);
   sink.readAgain = () => Promise.reject(new StorageError("noSpace", "no room"));
   receiver.offered(offerAt(10n));
