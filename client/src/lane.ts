@@ -354,8 +354,8 @@ export class Lane {
 }
 
 /**
- * One operation is refused for its login only if the login ended while the operation was in progress. The replica refuses
- * the retry as a whole request, and the connection then logs in again or reports why it can't.
+ * A replica checks the login of a request first. If it refuses a single operation as unauthenticated, the login ended after
+ * that check, for example because the password was set again. A retry helps, because it makes the connection log in again.
  */
 function temporaryIfLoginEnded(error: AttemptError): AttemptError {
   const { reason, message, applied, facts } = error;

@@ -11,8 +11,8 @@ import {
 import {
   caughtUp,
   hasChange,
-  hasExactlyVoters,
   hasSameMembers,
+  includesChange,
   isSettled,
   type MemberChange,
   type Newcomer,
@@ -152,9 +152,8 @@ export async function changeConfiguration(
 
 function targetFor(list: MemberList, change: MemberChange): TargetMember[] {
   const target = withChange(list, change);
-  // Without the member that was to be promoted, the target would only remove the one that it was to replace.
-  if (change.promote?.some((id) => !target.some((member) => member.id === id))) throw overtakenError(list);
-  if (change.voters && !hasExactlyVoters(target, change.voters)) throw overtakenError(list);
+  // For example, another client has removed the learner. The target would then only remove the voter that it was to replace.
+  if (!includesChange(target, change)) throw overtakenError(list);
   return target;
 }
 

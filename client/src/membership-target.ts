@@ -50,15 +50,16 @@ export function isSettled(list: MemberList): boolean {
   return !list.joint && list.committed;
 }
 
-/**
- * Whether the list has the change, or will have it when the change in progress ends. The list may have other changes, too.
- * If the change names all voters, the list must have exactly those.
- */
-export function hasChange(
-  list: MemberList,
+/** Whether the list has the change, or will have it when the change in progress ends. */
+export function hasChange(list: MemberList, change: MemberChange): boolean {
+  return includesChange(targetFromList(list), change);
+}
+
+/** The target may have other changes, too. If the change names all voters, the target must have exactly those. */
+export function includesChange(
+  target: readonly TargetMember[],
   { learners = [], promote = [], remove = [], voters }: MemberChange,
 ): boolean {
-  const target = targetFromList(list);
   const kinds = new Map(target.map(({ id, kind }) => [id, kind]));
   return (
     (voters === undefined || hasExactlyVoters(target, voters)) &&
@@ -76,7 +77,7 @@ export function hasSameMembers({ members }: MemberList, other: MemberList): bool
   );
 }
 
-export function hasExactlyVoters(target: readonly TargetMember[], ids: ReadonlySet<bigint>): boolean {
+function hasExactlyVoters(target: readonly TargetMember[], ids: ReadonlySet<bigint>): boolean {
   const voters = target.filter(({ kind }) => kind === "voter");
   return voters.length === ids.size && voters.every(({ id }) => ids.has(id));
 }
