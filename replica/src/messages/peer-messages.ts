@@ -139,7 +139,9 @@ export const peerMessages = defineMessages({
     text: "sending a snapshot failed: {reason}",
     fields: { code: "the error code", reason: "the reason" },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["code"] },
-    meaning: "A snapshot transfer ended early. The receiving member continues it at the same position.",
-    action: "If it repeats, check the network between the members.",
+    meaning:
+      "A snapshot transfer ended early. The receiving member continues it at the same position. If the file is damaged or missing, a new snapshot is created.",
+    action:
+      "If it repeats, check the network between the members. If files are damaged, check the disk and memory of this host.",
   },
 });

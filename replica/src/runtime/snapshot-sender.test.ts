@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { createLogger } from "../log.ts";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
-import type { InstallSnapshot } from "../raft/types.ts";
+import type { InstallSnapshot, SnapshotMetadata } from "../raft/types.ts";
 import type { DurableLog, SnapshotDescription, SnapshotSource } from "../storage/types.ts";
 import type { Clock } from "./clock.ts";
 import { limits } from "./limits.ts";
@@ -27,6 +27,7 @@ let finishCopy: (index: bigint) => void;
 let acknowledged: bigint;
 let durableApplied: bigint;
 let copies: number;
+let current: SnapshotDescription | undefined;
 let metrics: RuntimeMetrics;
 let sender: SnapshotSender;
 
@@ -36,7 +37,8 @@ beforeEach(() => {
   copies = 0;
   durableApplied = 100n;
   acknowledged = 0n;
-  let current: SnapshotDescription | undefined;
+  current = undefined;
+  let offered: SnapshotMetadata | undefined;
   const source: Partial<SnapshotSource> = {
     create: () =>
       new Promise((resolve) => {
@@ -49,9 +51,11 @@ beforeEach(() => {
     current: () => current,
   };
   const log: Partial<DurableLog> = {
-    snapshot: () => undefined,
+    snapshot: () => offered,
     firstIndex: () => 90n,
-    offerSnapshot: () => {},
+    offerSnapshot: (snapshot) => {
+      offered = snapshot;
+    },
   };
   sender = new SnapshotSender({
     source: source as SnapshotSource,
@@ -174,4 +178,12 @@ test("a requested snapshot that is not fetched counts as failed, although the me
   nowMs = limits.snapshotStalledMs;
   sender.tick();
   expect(metrics.snapshotSends.labels({ result: "failed" }).value).toBe(1);
+});
+
+test("a copy that the source has discarded is replaced by a new one", async () => {
+  await made();
+  expect(sender.logForCore().snapshot()).toEqual(at(105n));
+  current = undefined;
+  expect(sender.logForCore().snapshot()).toBeUndefined();
+  expect(copies).toBe(2);
 });

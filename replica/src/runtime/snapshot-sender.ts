@@ -65,7 +65,7 @@ export class SnapshotSender {
 
   /** The log for the core. If the core reads a snapshot that does not exist, one is created. */
   logForCore(): LogStorage {
-    const { log } = this.#parts;
+    const { log, source } = this.#parts;
     return {
       initialState: () => log.initialState(),
       firstIndex: () => log.firstIndex(),
@@ -73,7 +73,8 @@ export class SnapshotSender {
       term: (index) => log.term(index),
       entries: (low, high, maxBytes) => log.entries(low, high, maxBytes),
       snapshot: () => {
-        const snapshot = log.snapshot();
+        // The source discards a copy whose file is damaged.
+        const snapshot = source.current() === undefined ? undefined : log.snapshot();
         if (snapshot !== undefined && snapshot.index + 1n >= log.firstIndex()) return snapshot;
         this.#make();
         return undefined;

@@ -25,6 +25,11 @@ export function isDenied(error: unknown): boolean {
   return codeOf(error) === "EACCES";
 }
 
+/** Whether the file was deleted, or the disk can't read it. */
+export function isLost(error: unknown): boolean {
+  return codeOf(error) === "ENOENT" || failedCodes.has(codeOf(error));
+}
+
 export function isDamage(error: unknown): boolean {
   return damageCodes.has(codeOf(error));
 }

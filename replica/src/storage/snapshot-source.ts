@@ -7,7 +7,7 @@ import type { SnapshotMetadata } from "../raft/types.ts";
 import { copyRecords } from "./copy-records.ts";
 import { measureSpace } from "./disk-space.ts";
 import type { Environment } from "./environment.ts";
-import { isFull, isUnaccounted } from "./io-error.ts";
+import { isFull, isLost, isUnaccounted } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { isStoreDamage } from "./open-store.ts";
@@ -158,26 +158,45 @@ export class LocalSnapshots implements SnapshotSource {
     return this.#chunks(current, offset);
   }
 
+  /** A damaged file is discarded, because every further transfer of it would fail, too. */
   async *#chunks(snapshot: LocalSnapshot, from: number): AsyncGenerator<SnapshotChunk> {
     snapshot.readers++;
     try {
-      const bytes = this.#context.options.snapshotChunkBytes ?? chunkBytes;
-      const file = await this.#files.open(snapshot.file, "r");
-      try {
-        for (let offset = from; offset < snapshot.description.sizeBytes; ) {
-          const buffer = Buffer.allocUnsafe(bytes);
-          const bytesRead = await file.read(buffer, buffer.byteLength, offset);
-          assert(bytesRead > 0, "a snapshot file became shorter");
-          const data = buffer.subarray(0, bytesRead);
-          yield { offset, data, checksum: crc32(data) };
-          offset += bytesRead;
-        }
-      } finally {
-        await file.close();
-      }
+      yield* this.#verifiedChunks(snapshot, from);
+    } catch (cause) {
+      if (!(cause instanceof StorageError) && !isLost(cause)) throw cause;
+      if (this.#current === snapshot) await this.discard();
+      const message = `${snapshot.file} is damaged or missing, so a new snapshot is created: ${(cause as Error).message}`;
+      throw new StorageError("badSnapshot", message, { cause });
     } finally {
       snapshot.readers--;
       await this.#removeIfUnused(snapshot);
+    }
+  }
+
+  /** Only a transfer of the whole file is verified. A receiver that finds a wrong checksum requests the whole file. */
+  async *#verifiedChunks(
+    { description, file: path }: LocalSnapshot,
+    from: number,
+  ): AsyncGenerator<SnapshotChunk> {
+    const bytes = this.#context.options.snapshotChunkBytes ?? chunkBytes;
+    const hash = from === 0 ? createHash("sha256") : undefined;
+    const file = await this.#files.open(path, "r");
+    try {
+      for (let offset = from; offset < description.sizeBytes; ) {
+        const buffer = Buffer.allocUnsafe(bytes);
+        const bytesRead = await file.read(buffer, buffer.byteLength, offset);
+        if (bytesRead === 0) throw new StorageError("badSnapshot", `the file ends at byte ${offset}`);
+        const data = buffer.subarray(0, bytesRead);
+        hash?.update(data);
+        yield { offset, data, checksum: crc32(data) };
+        offset += bytesRead;
+      }
+    } finally {
+      await file.close();
+    }
+    if (hash !== undefined && !hash.digest().equals(description.checksum)) {
+      throw new StorageError("badSnapshot", "the file does not match its checksum");
     }
   }
 

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
@@ -106,6 +106,20 @@ describe("making a snapshot", () => {
     expect(fatal.map(({ reason }) => reason)).toEqual(["corruptStore"]);
     expect(leader.snapshots.current()).toBeUndefined();
     expect(existsSync(join(path("leader"), "store", "damaged"))).toBe(true);
+  });
+
+  it.each<[string, (file: string) => void]>([
+    ["changed", (file) => overwrite(file, Buffer.alloc(800, 199), Buffer.alloc(800, 200))],
+    ["cut off", (file) => truncateSync(file, snapshotChunkBytes)],
+    ["deleted", () => rmSync(path("leader/snapshots"), { recursive: true })],
+  ])("discards a snapshot whose file was %s, and can create another", async (_what, damage) => {
+    const description = await leader.snapshots.create();
+    damage(join(path("leader/snapshots"), description.snapshotId, "data.mdb"));
+    await expect(chunksOf(description)).rejects.toThrow("a new snapshot is created");
+    expect(leader.snapshots.current()).toBeUndefined();
+    await transfer(leader, follower, await leader.snapshots.create());
+    await follower.install(await follower.incoming.finish());
+    expect(digest(follower.store)).toBe(digest(leader.store));
   });
 
   it("is stopped when the process ends", async () => {

@@ -129,7 +129,10 @@ export interface SnapshotSource {
    */
   create(): Promise<SnapshotDescription>;
   current(): SnapshotDescription | undefined;
-  /** Chunks from an offset to the end; undefined if that snapshot no longer exists. */
+  /**
+   * Chunks from an offset to the end; undefined if that snapshot no longer exists. If its file is damaged or missing, the
+   * copy is discarded, and the iteration throws StorageError badSnapshot.
+   */
   read(snapshotId: string, offset: number): AsyncIterable<SnapshotChunk> | undefined;
   /**
    * Whether LMDB could not account for all pages of the store when it was copied. Its records are intact. The copy is
