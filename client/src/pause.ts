@@ -26,3 +26,17 @@ export function canceled(signal: AbortSignal | undefined): RstoreError {
   if (reason instanceof RstoreError) return reason;
   return new RstoreError("canceled", "the call was canceled by the caller", { cause: reason });
 }
+
+/** Rejects when the signal is aborted. The request itself continues, and its result is ignored. */
+export async function unlessAborted<T>(call: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return call;
+  const aborted = Promise.withResolvers<never>();
+  const abort = () => aborted.reject(signal.reason);
+  signal.addEventListener("abort", abort, { once: true });
+  try {
+    return await Promise.race([call, aborted.promise]);
+  } finally {
+    signal.removeEventListener("abort", abort);
+    call.catch(() => {});
+  }
+}

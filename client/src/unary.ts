@@ -12,6 +12,7 @@ import { checkedTimeoutMs } from "./call-options.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { RstoreError } from "./errors.ts";
+import { unlessAborted } from "./pause.ts";
 import { nextRequestId } from "./request-id.ts";
 import { decideRetry, errorToKeep } from "./retry.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
@@ -165,18 +166,4 @@ function throwIfCanceled(options: { signal?: AbortSignal; write: boolean }, sent
     outcome: sent && options.write ? "unknown" : "not-applied",
     cause: options.signal.reason,
   });
-}
-
-/** Rejects when the signal is aborted. The request itself continues, and its result is ignored. */
-async function unlessAborted<T>(call: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return call;
-  const aborted = Promise.withResolvers<never>();
-  const abort = () => aborted.reject(signal.reason);
-  signal.addEventListener("abort", abort, { once: true });
-  try {
-    return await Promise.race([call, aborted.promise]);
-  } finally {
-    signal.removeEventListener("abort", abort);
-    call.catch(() => {});
-  }
 }

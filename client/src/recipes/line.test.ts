@@ -207,3 +207,17 @@ test("an unknown outcome says that the task was not run, unless it is the error 
     message: expect.stringContaining("the task was not run"),
   });
 });
+
+test("calls of one client that ask for a turn at the same time share the reads of the line", async () => {
+  const keys = Array.from({ length: 100 }, (_, at) => {
+    const id = BigInt(at + 1);
+    return row(`job/${id.toString(16)}`, id, id);
+  });
+  const read = vi.fn(() => keys);
+  const { store } = storeWith(read);
+  let revision = 0n;
+  const sharing = { ...store, put: async () => ({ revision: ++revision }) } as unknown as Keyspace;
+  const turns = await Promise.allSettled(keys.map(() => takeTurn(sharing, line, () => {}, { waitMs: 0 })));
+  expect(turns.map(({ status }) => status)).toEqual(["fulfilled", ...Array(99).fill("rejected")]);
+  expect(read.mock.calls.length).toBeLessThan(5);
+});

@@ -9,6 +9,7 @@ import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
+import { SharedReads } from "./shared-reads.ts";
 import { untilChange } from "./until-change.ts";
 import { whileHeld } from "./while-held.ts";
 
@@ -222,34 +223,49 @@ async function waitForTurn(
   signal: AbortSignal,
   beforeWait: () => void,
 ): Promise<boolean> {
+  const lines = linesOf(store);
   for (;;) {
-    const { before, isWaiting, at } = await readAgainIfCompacted(
-      () => readLine(store, name, revision, signal),
-      signal,
-    );
-    if (before === undefined || !isWaiting) return isWaiting;
+    const { waiters, at } = await lines.read(name, signal);
+    const position = waiters.findIndex(({ createRevision }) => createRevision === revision);
+    const before = waiters[position - 1];
+    if (before === undefined) return position === 0;
     beforeWait();
     // Each client watches only its predecessor, so that a change wakes one client.
     await untilChange(store.watch({ key: before.key }, { startRevision: at + 1n, only: "deletes", signal }));
   }
 }
 
-/** Finds the predecessor of the key that was created at `revision`, and whether that key still exists. */
-async function readLine(store: Keyspace, name: string, revision: bigint, signal: AbortSignal) {
+interface Waiter {
+  readonly key: string;
+  readonly createRevision: bigint;
+}
+
+interface Line {
+  /** In the order of their turns. */
+  readonly waiters: readonly Waiter[];
+  /** The revision of the read. */
+  readonly at: bigint;
+}
+
+const linesByStore = new WeakMap<Keyspace, SharedReads<Line>>();
+
+function linesOf(store: Keyspace): SharedReads<Line> {
+  const lines =
+    linesByStore.get(store) ?? new SharedReads((name) => readAgainIfCompacted(() => readLine(store, name)));
+  linesByStore.set(store, lines);
+  return lines;
+}
+
+async function readLine(store: Keyspace, name: string): Promise<Line> {
   const prefix = linePrefix(name);
-  let before: { readonly key: string; readonly createRevision: bigint } | undefined;
-  let isWaiting = false;
+  const waiters: Waiter[] = [];
   let at = 0n;
-  for await (const page of store.rangePages({ prefix, keysOnly: true, signal })) {
+  for await (const page of store.rangePages({ prefix, keysOnly: true })) {
     at = page.revision;
     for (const { key: bytes, createRevision, lease } of page.keyValues) {
       const key = textFrom(bytes);
-      if (!isOfLine(key.slice(prefix.length), lease)) continue;
-      isWaiting ||= createRevision === revision;
-      if (createRevision < revision && createRevision > (before?.createRevision ?? 0n)) {
-        before = { key, createRevision };
-      }
+      if (isOfLine(key.slice(prefix.length), lease)) waiters.push({ key, createRevision });
     }
   }
-  return { before, isWaiting, at };
+  return { waiters: waiters.sort((a, b) => Number(a.createRevision - b.createRevision)), at };
 }
