@@ -110,7 +110,7 @@ describe("recipes with a real replica", () => {
 
   it("workers that start at once claim the jobs of a queue in order, with at most three attempts each", async () => {
     const queue = new Queue(cluster().client(), "crowded");
-    const jobs = Array.from({ length: 32 }, (_, at) => String(at));
+    const jobs = Array.from({ length: 96 }, (_, at) => String(at));
     await queue.push(...jobs);
     const txn = vi.spyOn(Object.getPrototypeOf(cluster().client().prefix("")), "txn");
     onTestFinished(() => txn.mockRestore());

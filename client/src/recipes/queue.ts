@@ -9,6 +9,7 @@ import type { Lease } from "../leases.ts";
 import { pause } from "../pause.ts";
 import { passes } from "../retry.ts";
 import type { BytesLike, Txn, TxnGet, TxnOperationResult, TxnRun } from "../types.ts";
+import { Gate } from "./gate.ts";
 import type { TurnOptions } from "./line.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
@@ -40,6 +41,10 @@ export interface Job {
   readonly signal: AbortSignal;
 }
 
+interface ClaimedJob extends Pick<Job, "value" | "token"> {
+  readonly id: string;
+}
+
 /**
  * A first-in, first-out queue of jobs. Each job is processed at least once, by one worker at a time. Another worker
  * takes the job if its worker fails, or if the cluster has not heard from that worker for `ttlMs`.
@@ -52,6 +57,8 @@ export class Queue {
   readonly #store: Keyspace;
   /** Reduced to 1 if the store has a low limit for the operations or the bytes of a transaction. */
   #candidates = candidatesMax;
+  /** Further workers would try the same jobs in vain, and slow down those that succeed. */
+  readonly #claiming = new Gate(candidatesMax);
 
   constructor(store: Keyspace, name: string, options?: never) {
     storeField(store);
@@ -168,13 +175,19 @@ export class Queue {
     }
   }
 
-  async #claim(lease: Lease, signal: AbortSignal) {
+  async #claim(lease: Lease, signal: AbortSignal): Promise<ClaimedJob> {
+    for (;;) {
+      const result = await this.#claiming.run(() => this.#claimIfFree(lease, signal), signal);
+      if ("token" in result) return result;
+      await this.#untilFreeJob(result.revision, signal);
+    }
+  }
+
+  /** Claims the first free job, or returns the revision at which there was none. */
+  async #claimIfFree(lease: Lease, signal: AbortSignal): Promise<ClaimedJob | { readonly revision: bigint }> {
     for (let count = 1; ; ) {
       const { ids, revision } = await readAgainIfCompacted(() => this.#firstFree(count, signal), signal);
-      if (ids.length === 0) {
-        await this.#untilFreeJob(revision, signal);
-        continue;
-      }
+      if (ids.length === 0) return { revision };
       try {
         const result = await this.#store.txn(claimOfFirstFree(ids, lease), { signal });
         const job = claimedJob(ids, result);
