@@ -31,6 +31,20 @@ async function watched(streams: readonly (readonly Events[])[]) {
 }
 
 describe("a watch whose stream fails", () => {
+  test("reports an outage once with its cause, and reports its end", async () => {
+    const reports: (string | undefined)[] = [];
+    const fake = await replica({
+      watch: async function* () {
+        if (reports.length === 0) throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
+        yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+      },
+    });
+    using watch = clientOf([fake]).watch({ prefix: "" });
+    watch.onOutage = (error) => reports.push(error?.name);
+    await watch.started();
+    expect(reports).toEqual([expect.any(String), undefined]);
+  }, 30_000);
+
   test.each<[string, readonly (readonly Events[])[], string, readonly bigint[]]>([
     ["between revisions", [[{ revision: 5n, keys: "ab" }], [{ revision: 6n, keys: "c" }]], "abc", [0n, 6n]],
     [

@@ -38,6 +38,7 @@ export async function watch(context: CommandContext, options: WatchCommandOption
           ...given,
           ...(from !== undefined && { startRevision: from }),
         });
+        events.onOutage = (error) => context.progress(outageText(error));
         for await (const event of events) {
           if (command === undefined) {
             await sink.write(`${eventText(event, context)}\n`);
@@ -60,6 +61,11 @@ export async function watch(context: CommandContext, options: WatchCommandOption
   } finally {
     releaseSignals();
   }
+}
+
+function outageText(error: Error | undefined): string {
+  if (error === undefined) return "rstore: the watch continues";
+  return `rstore: the watch is interrupted, and waits for a replica: ${error.message}`;
 }
 
 function nameOf({ type, key, revision }: WatchEvent, { options }: CommandContext): string {
