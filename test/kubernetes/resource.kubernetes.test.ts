@@ -180,6 +180,16 @@ describe("a ReplicatedStore", () => {
     await kubectl.apply(store("volumes", { replicas: 5, storage: { size: "1Gi" } }));
   });
 
+  it("refuses to remove access together with TLS, because access control would stay on", async () => {
+    const tls = { clients: "Required" };
+    await kubectl.apply(store("reverted", { tls, access: {} }));
+    await expect(kubectl.apply(store("reverted", {}))).rejects.toThrow(/does not switch access control off/);
+    await kubectl.apply(store("reverted", { access: { enabled: false } }));
+    await kubectl.apply(store("reverted", {}));
+    await kubectl.apply(store("reverted", { tls, access: {} }));
+    await kubectl.apply(store("reverted", { tls }));
+  });
+
   it("is scaled by kubectl scale, and has the selector of the pods for autoscalers", async () => {
     await kubectl.apply(store("scaled", {}));
     await kubectl.run("scale", "rstore/scaled", "--replicas=5");

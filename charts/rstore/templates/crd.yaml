@@ -1266,7 +1266,7 @@ spec:
                       enum:
                         - Everybody
                         - Users
-                  description: "Access control for pods, by the tokens of their ServiceAccounts. Absent: users and roles are managed by `rstore` alone. Needs `tls.clients`, since tokens could be read on the way."
+                  description: "Access control for pods, by the tokens of their ServiceAccounts. Absent: users and roles are managed by `rstore` alone, so removing the field leaves access control on. Needs `tls.clients`, since tokens could be read on the way."
                 drains:
                   default:
                     mayInterruptService: false
@@ -1503,6 +1503,9 @@ spec:
                 - rule: "!has(self.access) || !self.access.enabled || self.tls.clients != 'Disabled'"
                   fieldPath: .access
                   message: "access needs tls.clients, Required or Optional: without TLS, tokens could be read on the way"
+                - rule: has(self.access) || !has(oldSelf.access) || !oldSelf.access.enabled || self.tls.clients != 'Disabled'
+                  fieldPath: .access
+                  message: "removing access does not switch access control off, and without tls.clients pods have no tokens to call with: set access: {enabled: false}, and remove it afterwards"
                 - rule: "!has(self.access) || !self.access.enabled || self.access.metrics != 'Users' || self.tls.metrics != 'Disabled'"
                   fieldPath: .access
                   message: "metrics: Users needs tls.metrics, Required or Optional: without TLS, passwords and tokens could be read on the way"

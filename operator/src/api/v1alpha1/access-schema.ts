@@ -77,5 +77,5 @@ export const accessSchema = z
       ),
   })
   .describe(
-    "Access control for pods, by the tokens of their ServiceAccounts. Absent: users and roles are managed by `rstore` alone. Needs `tls.clients`, since tokens could be read on the way.",
+    "Access control for pods, by the tokens of their ServiceAccounts. Absent: users and roles are managed by `rstore` alone, so removing the field leaves access control on. Needs `tls.clients`, since tokens could be read on the way.",
   );
