@@ -102,9 +102,8 @@ function roleChanges(role: string, accounts: readonly ServiceAccount[], { roles 
   const surplus = [...before].filter(([range]) => !wanted.has(range));
   const missing = [...wanted].filter(([range, { right }]) => before.get(range)?.right !== right);
   // A grant replaces the right that the role has to the same range.
-  const { added = [], reduced = [] } = Object.groupBy(missing, ([range, { right }]) =>
-    before.has(range) && right !== Right.READ_WRITE ? "reduced" : "added",
-  );
+  const reduced = missing.filter(([range, { right }]) => before.has(range) && right !== Right.READ_WRITE);
+  const added = missing.filter((entry) => !reduced.includes(entry));
   const grant = ([, permission]: [string, Permission]): AccessChange => ({
     case: "grantKeys",
     value: { role, permission },
