@@ -154,7 +154,14 @@ function targetFor(list: MemberList, change: MemberChange): TargetMember[] {
   const target = withChange(list, change);
   // For example, another client has removed the learner. The target would then only remove the voter that it was to replace.
   if (!includesChange(target, change)) throw overtakenError(list);
+  // If another client has replaced the old member already, the target would add a second voter in its place.
+  const isOldMemberGone = change.remove?.some((id) => !list.members.some((member) => member.id === id));
+  if (isOldMemberGone && countVoters(target) > (change.votersMax ?? Infinity)) throw overtakenError(list);
   return target;
+}
+
+function countVoters(members: readonly { readonly kind: string }[]): number {
+  return members.filter(({ kind }) => kind === "voter").length;
 }
 
 /** The leader answers only when the change is committed, which a member that has just failed can prevent. */
@@ -266,5 +273,7 @@ export async function replaceMembers(
     ...(removed.length > 0 ? [`removing ${names(removed)}`] : []),
   ];
   if (steps.length > 0) options.onProgress?.(`${steps.join(", ")} in one joint change`);
-  await changeConfiguration(client, { promote, remove: change.remove, voters: change.voters }, options);
+  const { remove, voters } = change;
+  const votersMax = countVoters(members.filter(({ id }) => !remove.includes(id))) + withoutVote.length;
+  await changeConfiguration(client, { promote, remove, voters, votersMax }, options);
 }

@@ -31,6 +31,8 @@ export interface MemberChange {
   readonly remove?: readonly bigint[];
   /** All voters after the change, if the user has named them. The change is not made if it would give other voters. */
   readonly voters?: ReadonlySet<bigint> | undefined;
+  /** The number of voters after a replacement, as planned. If the old member is gone already, there must not be more. */
+  readonly votersMax?: number;
 }
 
 /** The present configuration with the change. */

@@ -441,6 +441,23 @@ test("an addition succeeds although another client adds a member meanwhile, and 
   expect(shapes().at(-1)).toEqual(["a:voter", "b:voter", "c:voter", "d:voter", "e:voter"]);
 });
 
+test("a replacement adds no voter if another client has replaced the same member meanwhile", async () => {
+  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
+  expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another client has changed the members"),
+  });
+  expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
+});
+
+test("a replacement succeeds if the old member leaves meanwhile", async () => {
+  beforeFirstChange(() => members.pop());
+  expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
+    code: 0,
+  });
+  expect(shapes().at(-1)).toEqual(["a:voter", "b:voter", "d:voter"]);
+});
+
 test("set fails if another client adds a voter while the new replica catches up", async () => {
   beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
   expect(await rstore("member", "set", "a", "b", newcomer.url)).toMatchObject({
