@@ -55,6 +55,19 @@ test("a client keeps its place in the line if the awaited change is compacted", 
   expect(await takeTurn(store, line, ({ token }) => token, {})).toBe(5n);
 });
 
+test("a client watches the key that was created directly before its own, whatever the order of the names", async () => {
+  let keys = [own, row("job/1", 4n, 1n), row("job/2", 3n, 2n), row("job/3", 6n, 3n)];
+  const { store } = storeWith(
+    () => keys,
+    () => {
+      keys = [own];
+    },
+  );
+  const watch = vi.spyOn(store, "watch");
+  await takeTurn(store, line, () => {}, {});
+  expect(watch).toHaveBeenCalledWith({ key: "job/1" }, expect.objectContaining({ startRevision: 6n }));
+});
+
 test("other keys and longer names below the name of a line are not in it", async () => {
   const others = [row("job/1", 2n), row("job/eu/0000000000000001", 3n, 1n)];
   const { store } = storeWith(() => [...others, own]);

@@ -57,7 +57,7 @@ export class Queue {
   readonly #store: Keyspace;
   /** Reduced to 1 if the store has a low limit for the operations or the bytes of a transaction. */
   #candidates = candidatesMax;
-  /** Further workers would try the same jobs in vain, and slow down those that succeed. */
+  /** A claim tries `candidatesMax` jobs. If more workers claimed at once, the rest would fail and slow down the others. */
   readonly #claiming = new Gate(candidatesMax);
 
   constructor(store: Keyspace, name: string, options?: never) {

@@ -24,7 +24,13 @@ test("callers share the next read, and get neither the result nor the error of o
   expect(begun).toHaveLength(2);
 });
 
-test("a read does not wait for that of another name", async () => {
+test("a name can be read again after all of its reads have ended", async () => {
+  const reads = new SharedReads(async (name) => name);
+  await reads.read("a", signal);
+  expect(await reads.read("a", signal)).toBe("a");
+});
+
+test("a read does not wait for a read of another name", async () => {
   const { reads, begun } = manualReads();
   void reads.read("a", signal);
   const other = reads.read("b", signal);

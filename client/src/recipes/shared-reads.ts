@@ -1,8 +1,8 @@
 import { canceled, unlessAborted } from "../pause.ts";
 
 /**
- * Lets concurrent callers share a read. Each waiting client reads a key of every other one, so without sharing the
- * work would grow with the square of their number.
+ * Lets concurrent callers share a read. Each call that waits for a lock reads the keys of all waiting calls, so without
+ * sharing the work would grow with the square of their number.
  */
 export class SharedReads<T> {
   /** For each name with a read in progress: the read that follows it, if a caller waits for one. */

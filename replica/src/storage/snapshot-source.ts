@@ -174,7 +174,10 @@ export class LocalSnapshots implements SnapshotSource {
     }
   }
 
-  /** Only a transfer of the whole file is verified. A receiver that finds a wrong checksum requests the whole file. */
+  /**
+   * Compares the checksum only if the transfer begins at offset 0. That is enough, because a receiver that finds a wrong
+   * checksum begins again there.
+   */
   async *#verifiedChunks(
     { description, file: path }: LocalSnapshot,
     from: number,
