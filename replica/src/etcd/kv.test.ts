@@ -181,3 +181,14 @@ it("refuses a transaction with more than 10,000 puts, however many operations th
   expect(error.message).toContain("txn_put_max_keys (10000)");
   expect((await kv.range({ key: END, rangeEnd: END })).count).toBe(0n);
 });
+
+describe("HashKV", () => {
+  it("has the compacted revision -1 until the first compaction, as in etcd", async () => {
+    const fresh = await startEtcdHarness();
+    onTestFinished(() => fresh.close());
+    const { revision } = (await fresh.kv.put({ key: bytes("a") })).header!;
+    expect(await fresh.maintenance.hashKV({})).toMatchObject({ compactRevision: -1n });
+    await fresh.kv.compact({ revision });
+    expect(await fresh.maintenance.hashKV({})).toMatchObject({ compactRevision: revision });
+  });
+});

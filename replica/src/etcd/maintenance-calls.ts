@@ -93,7 +93,8 @@ export class MaintenanceCalls {
       $typeName: "etcdserverpb.HashKVResponse",
       header: headerFrom(api.answerState()),
       hash: Number(BigInt.asUintN(32, answer.hash ^ (answer.hash >> 32n))),
-      compactRevision: answer.compactedRevision,
+      // Before the first compaction, etcd answers -1.
+      compactRevision: answer.compactedRevision === 0n ? -1n : answer.compactedRevision,
       hashRevision: answer.revision,
     };
   }
