@@ -49,6 +49,8 @@ export class Calls {
   readonly endpoints: Endpoints;
   readonly limits: ClientLimits;
   readonly leases: Leases;
+  /** Gets the error when no replica serves a stream for some seconds, and undefined when the stream continues. */
+  onOutage: ((error: Error | undefined) => void) | undefined;
   /** Requests the list of members. */
   readonly #discover: Discover;
   readonly #transportTraits: TransportTraits;

@@ -7,8 +7,8 @@ import { backoffMs, passes } from "./retry.ts";
 
 /** Limits the backoff. The number of attempts is not limited. */
 const attemptsUsualMax = 16;
-/** Failures in a row that count as an outage. Their backoffs take 2.5 to 5 s, which outlasts most elections. */
-const outageFailures = 16;
+/** Failures count as an outage when they have lasted this long, which outlasts most elections. */
+const outageMs = 4_000;
 /** A replica limits its streams and watches. The limit may be reached for as long as other clients watch. */
 const placeLimits: ReadonlySet<string | undefined> = new Set(["streams_max", "watches_max"]);
 /** A member that already lacks a leader refuses a stream within this time. */
@@ -29,17 +29,18 @@ export interface StreamAttempt {
 /**
  * Runs a stream. If its replica fails, the stream continues at another replica, or at the same one if there is no
  * other. `run` returns when the stream is complete. The stream ends with the signal, or with an error that is not
- * temporary. `onOutage` gets the error when many attempts in a row have failed, and undefined when the stream continues.
+ * temporary.
  */
 export async function* resume<T>(
   calls: Calls,
   signal: AbortSignal | undefined,
   run: (attempt: StreamAttempt) => AsyncGenerator<T, void, undefined>,
-  onOutage?: (error: Error | undefined) => void,
 ): AsyncGenerator<T, void, undefined> {
   const { endpoints, closed } = calls;
   const given = signal === undefined ? closed : AbortSignal.any([signal, closed]);
   let failures = 0;
+  let firstFailureMs = 0;
+  let isOutage = false;
   let refusals = 0;
   let hasBegun = false;
   for (;;) {
@@ -54,7 +55,8 @@ export async function* resume<T>(
     let isLagging: boolean;
     try {
       const heard = (): void => {
-        if (failures >= outageFailures) onOutage?.(undefined);
+        if (isOutage) calls.onOutage?.(undefined);
+        isOutage = false;
         failures = 0;
         hasBegun = true;
         endpoints.succeeded(endpoint);
@@ -65,7 +67,7 @@ export async function* resume<T>(
     } catch (thrown) {
       if (given.aborted) throw canceled(given);
       if (thrown instanceof RstoreError) throw thrown;
-      failures++;
+      if (++failures === 1) firstFailureMs = performance.now();
       const error = attemptErrorFrom(thrown);
       const hasWaited = performance.now() - beganMs > refusalMaxMs;
       if (hasWaited) refusals = 0;
@@ -75,7 +77,10 @@ export async function* resume<T>(
       // A stream that has already started waits for a free place. A new stream fails with the limit.
       const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
       if (isFull || !(passes(error) || isOld)) throw finalError(error);
-      if (failures === outageFailures) onOutage?.(error);
+      if (!isOutage && performance.now() - firstFailureMs >= outageMs) {
+        isOutage = true;
+        calls.onOutage?.(error);
+      }
       endpoints.failed(endpoint, performance.now());
       if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
       isLagging = lagging.has(error.reason);

@@ -39,8 +39,9 @@ describe("a watch whose stream fails", () => {
         yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
       },
     });
-    using watch = clientOf([fake]).watch({ prefix: "" });
-    watch.onOutage = (error) => reports.push(error?.name);
+    const client = clientOf([fake]);
+    using watch = client.watch({ prefix: "" });
+    client.calls.onOutage = (error) => reports.push(error?.name);
     await watch.started();
     expect(reports).toEqual([expect.any(String), undefined]);
   }, 30_000);

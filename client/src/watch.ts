@@ -54,8 +54,6 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #revision: bigint;
   /** In another cluster, the watch would miss all changes until that cluster reaches its position. */
   readonly #cluster = new SameCluster("watch");
-  /** @internal Gets the error when no replica serves the watch for some seconds, and undefined when it continues. */
-  onOutage: ((error: Error | undefined) => void) | undefined;
 
   /** @internal Made by {@link Keyspace.watch}. */
   constructor(calls: Calls, scope: KeyScope, target: KeyTarget, options: WatchOptions) {
@@ -163,12 +161,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     try {
       const signal = given === undefined ? stopped : AbortSignal.any([given, stopped]);
       if (current === true) yield* this.#state(signal);
-      yield* resume(
-        this.#calls,
-        signal,
-        (attempt) => this.#follow(attempt),
-        (error) => this.onOutage?.(error),
-      );
+      yield* resume(this.#calls, signal, (attempt) => this.#follow(attempt));
     } catch (error) {
       this.#started.reject(error);
       throw error;

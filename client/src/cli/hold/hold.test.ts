@@ -1,8 +1,11 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import { expect, onTestFinished, test } from "vitest";
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { RstoreError } from "../../errors.ts";
+import { StoreClient } from "../../store-client.ts";
 import { runCli } from "../../testing/cli-run.ts";
 import { clientOf } from "../../testing/client-harness.ts";
-import { type FakeHooks, FakeReplica } from "../../testing/fake-replica.ts";
+import { type FakeHooks, FakeReplica, wireError } from "../../testing/fake-replica.ts";
 import { FakeStore } from "../../testing/fake-store.ts";
 
 async function replicaWith(hooks: FakeHooks) {
@@ -10,7 +13,7 @@ async function replicaWith(hooks: FakeHooks) {
   onTestFinished(() => fake.stop());
   const lock = (wait: string) =>
     runCli(["--endpoints", fake.url, "--timeout", "10m", "lock", "job", "--wait", wait, "--", "true"]);
-  return { store: fake.store, client: clientOf([fake]), lock };
+  return { url: fake.url, store: fake.store, client: clientOf([fake]), lock };
 }
 
 /** The replica never grants a lease, so the command reaches the time limit of `--wait`. */
@@ -90,4 +93,49 @@ test("a lock that is lost before its command has started has code 7", async () =
     },
   });
   expect(await lock("10m")).toMatchObject({ code: 7, stderr: expect.stringContaining("lost the lock job") });
+});
+
+describe("a command that waits during an outage prints the cause", () => {
+  const lease = { grant: () => ({ lease: 7n, ttlMs: 600_000n }), revoke: () => ({}) };
+  afterEach(() => void vi.restoreAllMocks());
+
+  test.each([["lock job"], ["elect job --observe"]])("%s, when its watch fails", async (command) => {
+    const now = performance.now.bind(performance);
+    let passedMs = 0;
+    vi.spyOn(performance, "now").mockImplementation(() => now() + passedMs);
+    let attempts = 0;
+    const { url, client } = await replicaWith({
+      lease,
+      watch: () => {
+        passedMs += 3_000;
+        if (++attempts === 5) process.emit("SIGINT", "SIGINT");
+        throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
+      },
+    });
+    await client.put(holderKey, "", { lease: 1n });
+    const { stderr } = await runCli(["--endpoints", url, "--timeout", "10m", ...command.split(" ")]);
+    expect(stderr).toMatch(/^rstore: waiting for the store: .+\n$/);
+  });
+
+  test("lock, when it can't take its place in the line again", async () => {
+    const { client, lock } = await replicaWith({
+      lease,
+      watch: () => {
+        vi.spyOn(StoreClient.prototype, "lease").mockRejectedValueOnce(
+          new RstoreError("no-leader", "no leader"),
+        );
+        return deleteLine();
+      },
+    });
+    async function* deleteLine() {
+      await client.delete("job/", { prefix: true });
+      yield { response: { case: "started" as const, value: { id: 1, startRevision: 3n } } };
+      throw wireError(Reason.COMPACTED, Outcome.UNSPECIFIED);
+    }
+    await client.put(holderKey, "", { lease: 1n });
+    expect(await lock("10m")).toMatchObject({
+      code: 0,
+      stderr: "rstore: waiting for the store: no leader\nrstore: the store answers again\n",
+    });
+  });
 });

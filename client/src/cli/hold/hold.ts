@@ -5,6 +5,7 @@ import { isOfLine, linePrefix, type Turn, takeTurn } from "../../recipes/line.ts
 import { ChildCommand, codeOfSignal, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
+import { outageReporter } from "../outage-reporter.ts";
 
 export interface HoldOptions {
   /** "lock" or "leadership of", for messages. */
@@ -70,7 +71,9 @@ class Holder {
     const { what, name, value, ttlMs, waitMs } = this.#options;
     const { signal } = this.#ending;
     const task = (turn: Turn) => this.#use(client, turn);
-    const options = { ttlMs, signal, ...(waitMs !== undefined && { waitMs }) };
+    const onOutage = outageReporter(this.#context);
+    client.calls.onOutage = onOutage;
+    const options = { ttlMs, signal, onOutage, ...(waitMs !== undefined && { waitMs }) };
     try {
       return await takeTurn(client, { name, value }, task, options);
     } catch (error) {

@@ -2,6 +2,7 @@ import { RstoreError } from "../../errors.ts";
 import { leaders } from "../../recipes/election.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
+import { outageReporter } from "../outage-reporter.ts";
 import { json } from "../output.ts";
 import { TextSink } from "../text-sink.ts";
 
@@ -14,6 +15,7 @@ export async function observe(context: CommandContext, name: string): Promise<vo
     await context.withClient(
       async (client) => {
         await client.listMembers({ consistency: "serializable", signal: ending.signal });
+        client.calls.onOutage = outageReporter(context);
         for await (const leader of leaders(client, name, { signal: ending.signal })) {
           const isJson = context.options.output === "json";
           await sink.write(`${isJson ? json({ name, leader: leader ?? null }) : (leader ?? "(nobody)")}\n`);

@@ -4,6 +4,7 @@ import { ChildCommand, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { type Encoding, jsonFromKey, jsonFromKeyValue, printable } from "../encoding.ts";
 import { CliError, exitCodeFrom } from "../exit-codes.ts";
+import { outageReporter } from "../outage-reporter.ts";
 import { json } from "../output.ts";
 import { TextSink } from "../text-sink.ts";
 
@@ -33,12 +34,12 @@ export async function watch(context: CommandContext, options: WatchCommandOption
         // A watch waits for an unreachable cluster. At the start, wrong endpoints are more likely, so this call fails
         // early.
         await client.listMembers({ consistency: "serializable", signal: ending.signal });
+        client.calls.onOutage = outageReporter(context);
         const given = { signal: ending.signal, current, previous };
         const events = client.watch(options.target, {
           ...given,
           ...(from !== undefined && { startRevision: from }),
         });
-        events.onOutage = (error) => context.progress(outageText(error));
         for await (const event of events) {
           if (command === undefined) {
             await sink.write(`${eventText(event, context)}\n`);
@@ -61,11 +62,6 @@ export async function watch(context: CommandContext, options: WatchCommandOption
   } finally {
     releaseSignals();
   }
-}
-
-function outageText(error: Error | undefined): string {
-  if (error === undefined) return "rstore: the watch continues";
-  return `rstore: the watch is interrupted, and waits for a replica: ${error.message}`;
 }
 
 function nameOf({ type, key, revision }: WatchEvent, { options }: CommandContext): string {
