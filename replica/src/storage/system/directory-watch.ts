@@ -2,12 +2,14 @@ import type { BigIntStats } from "node:fs";
 import { access, constants, stat } from "node:fs/promises";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Layout } from "../layout.ts";
+import { hasDeletedLogFile, systemFiles } from "./system-files.ts";
 
 const CHECK_EVERY_MS = 5000;
 
 /**
- * Notices that a data directory was deleted, unmounted or replaced while it was in use. The open files still work, so
- * the replica serves on: if this happens to all members at once, their processes have the only copies of the data.
+ * Notices that a data directory was deleted, unmounted or replaced while it was in use, or that a file of its log or
+ * store was deleted. The open files still work, so the replica serves on: if this happens to all members at once, their
+ * processes have the only copies of the data.
  * Also notices a change of its owner or permissions, which the open files hide in the same way.
  */
 export class DirectoryWatch {
@@ -17,7 +19,9 @@ export class DirectoryWatch {
   /** A process with Linux capabilities can open paths that `access` denies. Such paths are never reported. */
   readonly #deniedAtStart: readonly string[];
   #denied: string | undefined;
-  #isInPlace = true;
+  /** The directory or file that is lost, for the message. */
+  #lost: string | undefined;
+  #wasStoreMissing = false;
   #isChecking = false;
 
   private constructor(layout: Layout, opened: BigIntStats, denied: readonly string[], everyMs: number) {
@@ -37,7 +41,7 @@ export class DirectoryWatch {
   }
 
   get isInPlace(): boolean {
-    return this.#isInPlace;
+    return this.#lost === undefined;
   }
 
   get isWritable(): boolean {
@@ -45,9 +49,9 @@ export class DirectoryWatch {
   }
 
   problems(): readonly string[] {
-    if (!this.#isInPlace) {
+    if (this.#lost !== undefined) {
       return [
-        `${this.#layout.directory} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create FOLDER" with a folder on another disk before you stop any of them`,
+        `${this.#lost} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create FOLDER" with a folder on another disk before you stop any of them`,
       ];
     }
     if (this.#denied === undefined) return [];
@@ -62,14 +66,25 @@ export class DirectoryWatch {
     this.#isChecking = true;
     try {
       this.#denied = (await deniedPaths(this.#layout)).find((path) => !this.#deniedAtStart.includes(path));
-      const { dev, ino } = await statLock(this.#layout);
-      this.#isInPlace = dev === this.#opened.dev && ino === this.#opened.ino;
+      this.#lost = await this.#findLost();
     } catch (error) {
       // Other errors, such as those of a failing disk, are reported by the writes.
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") this.#isInPlace = false;
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") this.#lost = this.#layout.directory;
     } finally {
       this.#isChecking = false;
     }
+  }
+
+  async #findLost(): Promise<string | undefined> {
+    const { directory, log, storeFile } = this.#layout;
+    const { dev, ino, nlink } = await statLock(this.#layout);
+    if (dev !== this.#opened.dev || ino !== this.#opened.ino) return directory;
+    // A file system that does not count links reports none for every file.
+    if (nlink > 0n && (await hasDeletedLogFile(log))) return `a file in ${log}`;
+    // During a reset the store is missing for a moment, so only two checks in a row count.
+    const wasMissing = this.#wasStoreMissing;
+    this.#wasStoreMissing = (await systemFiles.stat(storeFile)) === undefined;
+    return wasMissing && this.#wasStoreMissing ? storeFile : undefined;
   }
 }
 

@@ -10,7 +10,7 @@ import {
   statfs,
   writeFile,
 } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
 import type { FileSystem, LogFile } from "../machine.types.ts";
 
@@ -32,6 +32,23 @@ async function refusesNewFile(folder: string): Promise<boolean> {
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "ENOSPC";
   }
+}
+
+/** The open files of logs, with their folders. */
+const openLogFiles = new Map<FileHandle, string>();
+
+/** Whether an open log file in this folder has lost its name. A log closes a file before it removes it. */
+export async function hasDeletedLogFile(folder: string): Promise<boolean> {
+  for (const [handle, parent] of openLogFiles) {
+    if (parent === resolve(folder) && (await handle.stat()).nlink === 0) return true;
+  }
+  return false;
+}
+
+async function openLogFile(path: string): Promise<LogFile> {
+  const handle = await open(path, constants.O_RDWR | durableWrites);
+  openLogFiles.set(handle, dirname(resolve(path)));
+  return new SystemFile(handle);
 }
 
 class SystemFile implements LogFile {
@@ -67,6 +84,7 @@ class SystemFile implements LogFile {
   }
 
   close(): Promise<void> {
+    openLogFiles.delete(this.#handle);
     return this.#handle.close();
   }
 }
@@ -81,7 +99,7 @@ export const systemFiles: FileSystem = {
   readFile: (path) => unlessMissing(readFile(path)),
   writeFile: (path, data) => writeFile(path, data, { mode: fileMode }),
   open: async (path, mode) => new SystemFile(await open(path, mode, fileMode)),
-  openLogFile: async (path) => new SystemFile(await open(path, constants.O_RDWR | durableWrites)),
+  openLogFile,
   rename,
   remove: (path) => rm(path, { recursive: true, force: true }),
   async syncFolder(path) {
