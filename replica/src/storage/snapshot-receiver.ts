@@ -123,7 +123,12 @@ export class SnapshotReceiver implements SnapshotSink {
     step("receive: verified");
     await file.sync();
     await this.abort();
-    await this.#files.syncFolder(this.#context.layout.incoming);
+    try {
+      await this.#files.syncFolder(this.#context.layout.incoming);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      throw badSnapshot("its folder was deleted");
+    }
     await this.#files.syncFolder(this.#context.layout.directory);
     step("receive: flushed");
     const meta = await this.#checkContents(description, path);

@@ -264,6 +264,19 @@ describe("receiving and installing", () => {
     expect(digest(follower.store)).toBe(digest(leader.store));
   });
 
+  it.each(["incoming", "incoming/data.mdb"])(
+    "starts over if %s was deleted during the transfer",
+    async (name) => {
+      const description = await leader.snapshots.create();
+      await transfer(leader, follower, description);
+      rmSync(join(path("follower"), name), { recursive: true });
+      await expect(follower.incoming.finish()).rejects.toMatchObject({ code: "badSnapshot" });
+      await transfer(leader, follower, description);
+      await follower.install(await follower.incoming.finish());
+      expect(digest(follower.store)).toBe(digest(leader.store));
+    },
+  );
+
   it("continues at the last received byte, also after a restart", async () => {
     const description = await leader.snapshots.create();
     await transfer(leader, follower, description, 3 * snapshotChunkBytes);
