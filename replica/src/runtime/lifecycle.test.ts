@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { encodeMemberRecords } from "../apply/member-records.ts";
 import { createLogger } from "../log.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
@@ -246,7 +247,7 @@ describe("what a replica is", () => {
 
   /** Starts a member whose store was lost, and offers it a snapshot. */
   function startRecovery(
-    over: Partial<Pick<DataDirectory, "install" | "reset">> & {
+    over: Partial<Pick<DataDirectory, "install" | "reset" | "start">> & {
       incoming?: Partial<DataDirectory["incoming"]>;
     },
   ): Lifecycle {
@@ -322,6 +323,21 @@ describe("what a replica is", () => {
       .toContain("the store was lost, and the disk has no room");
     expect(() => replica.expectMember()).toThrow("the disk has no room");
     replica.recovery!.stop();
+  });
+
+  test("the only member advises a restore when its store was lost", () => {
+    const id = memberId();
+    const context = encodeMemberRecords(
+      [{ id, name: "a", peerUrl: "http://a:4101", clientUrl: "", joinedIndex: 1n }],
+      1,
+    );
+    const alone = { voters: [id], outgoing: [], learners: [], learnersNext: [], context };
+    const configuration = { index: 1n, configuration: alone };
+    const replica = startRecovery({
+      start: { kind: "needsSnapshot", minIndex: 10n, configuration, reason: "damaged" },
+    });
+    replica.recovery!.stop();
+    expect(() => replica.expectMember()).toThrow("if this is the only member, restore a backup");
   });
 
   test("no member starts before the transport exists", async () => {
