@@ -252,12 +252,16 @@ export async function replaceMembers(
   options: ChangeOptions & { readonly beforePromotion: () => Promise<void> },
 ): Promise<void> {
   const promote = change.add.map(({ id }) => id);
-  const { members } = await client.listMembers();
+  const list = await client.listMembers();
+  const { members } = list;
   const kindOf = (id: bigint) => members.find((member) => member.id === id)?.kind;
   const names = (entries: readonly { readonly id: bigint; readonly name: string }[]) =>
     entries.map(({ id, name }) => name || idText(id)).join(", ");
   const absent = change.add.filter(({ id }) => kindOf(id) === undefined);
   const withoutVote = change.add.filter(({ id }) => kindOf(id) !== "voter");
+  // The caller has found the old member in an earlier list. If it is gone now, another client may have replaced it.
+  const isOldMemberGone = change.remove.some((id) => kindOf(id) === undefined);
+  if (isOldMemberGone && withoutVote.length > 0 && change.voters === undefined) throw overtakenError(list);
   if (absent.length > 0) {
     options.onProgress?.(`adding ${names(absent)} as ${absent.length === 1 ? "learner" : "learners"}`);
     await changeConfiguration(client, { learners: absent }, options);

@@ -450,6 +450,18 @@ test("a replacement adds no voter if another client has replaced the same member
   expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
 });
 
+test("a replacement changes nothing if the old member is replaced while the new replica is slow to answer", async () => {
+  newcomer.hooks.membership!.getIdentity = () => {
+    members.splice(2, 1, voter(5n, "e", "http://e:1"));
+    return identity({});
+  };
+  expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("another client has changed the members"),
+  });
+  expect(changes).toEqual([]);
+});
+
 test("a replacement succeeds if the old member leaves meanwhile", async () => {
   beforeFirstChange(() => members.pop());
   expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
