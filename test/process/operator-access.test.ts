@@ -32,9 +32,9 @@ it("the operator's changes are complete after one pass through any member, and a
   expect(await pass([web])).toEqual([]);
   const other = [...web.keys.slice(2), { right: "Write", prefix: "app/" }];
   expect(await pass([{ ...web, keys: other, roles: ["root"] }])).toEqual([
-    "revokeKeys",
-    "grantKeys",
     "grantRole",
+    "grantKeys",
+    "revokeKeys",
   ]);
   expect(await pass([{ ...web, keys: other, roles: ["root"] }])).toEqual([]);
   expect(await pass([])).toEqual(["deleteUser", "deleteRole"]);
