@@ -157,10 +157,11 @@ describe("a directory", () => {
     cpSync(copy, follower.dataDir, { recursive: true });
     // The copy lacks entries that the replica has acknowledged. It must not vote, and the cluster continues without it.
     const isRefused = (why: string) => () => cluster.replicas.some((replica) => replica.log().includes(why));
-    await follower.start();
+    // It may never answer: it ends with code 73 as soon as a heartbeat of the leader shows the missing entries.
+    follower.spawn();
     await eventually("it is refused for its start", isRefused("another process has already made start"));
     await follower.kill();
-    await follower.start();
+    follower.spawn();
     await eventually("it is refused for its log", isRefused("but it had acknowledged"));
     await cluster.write("c", "3", client);
     expect((await cluster.leader()).name).not.toBe(follower.name);
