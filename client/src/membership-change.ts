@@ -10,6 +10,7 @@ import {
 } from "./membership-client.ts";
 import {
   caughtUp,
+  countVoters,
   hasChange,
   hasSameMembers,
   includesChange,
@@ -32,7 +33,7 @@ export interface ChangeOptions {
   readonly onProgress?: (line: string) => void;
 }
 
-export interface Replacement extends Pick<MemberChange, "voters"> {
+export interface Replacement extends Pick<MemberChange, "voters" | "votersMax"> {
   readonly add: readonly Newcomer[];
   readonly remove: readonly bigint[];
 }
@@ -156,12 +157,8 @@ function targetFor(list: MemberList, change: MemberChange): TargetMember[] {
   if (!includesChange(target, change)) throw overtakenError(list);
   // If another client has replaced the old member already, the target would add a second voter in its place.
   const isOldMemberGone = change.remove?.some((id) => !list.members.some((member) => member.id === id));
-  if (isOldMemberGone && countVoters(target) > (change.votersMax ?? Infinity)) throw overtakenError(list);
+  if (isOldMemberGone && countVoters(target) > (change.votersMax ?? Infinity)) throw replacedError(list);
   return target;
-}
-
-function countVoters(members: readonly { readonly kind: string }[]): number {
-  return members.filter(({ kind }) => kind === "voter").length;
 }
 
 /** The leader answers only when the change is committed, which a member that has just failed can prevent. */
@@ -176,6 +173,12 @@ function overtakenError({ configurationIndex: index }: MemberList): RstoreError 
   return new RstoreError("configuration-mismatch", "another client has changed the members", {
     facts: { index },
   });
+}
+
+function replacedError({ configurationIndex: index }: MemberList): RstoreError {
+  const message =
+    "another client has replaced the old member, so the new one stays a learner: remove it with `rstore member remove`, or add a voter with `rstore member promote`";
+  return new RstoreError("configuration-mismatch", message, { facts: { index } });
 }
 
 function undoneError(): RstoreError {
@@ -252,16 +255,12 @@ export async function replaceMembers(
   options: ChangeOptions & { readonly beforePromotion: () => Promise<void> },
 ): Promise<void> {
   const promote = change.add.map(({ id }) => id);
-  const list = await client.listMembers();
-  const { members } = list;
+  const { members } = await client.listMembers();
   const kindOf = (id: bigint) => members.find((member) => member.id === id)?.kind;
   const names = (entries: readonly { readonly id: bigint; readonly name: string }[]) =>
     entries.map(({ id, name }) => name || idText(id)).join(", ");
   const absent = change.add.filter(({ id }) => kindOf(id) === undefined);
   const withoutVote = change.add.filter(({ id }) => kindOf(id) !== "voter");
-  // The caller has found the old member in an earlier list. If it is gone now, another client may have replaced it.
-  const isOldMemberGone = change.remove.some((id) => kindOf(id) === undefined);
-  if (isOldMemberGone && withoutVote.length > 0 && change.voters === undefined) throw overtakenError(list);
   if (absent.length > 0) {
     options.onProgress?.(`adding ${names(absent)} as ${absent.length === 1 ? "learner" : "learners"}`);
     await changeConfiguration(client, { learners: absent }, options);
@@ -277,7 +276,6 @@ export async function replaceMembers(
     ...(removed.length > 0 ? [`removing ${names(removed)}`] : []),
   ];
   if (steps.length > 0) options.onProgress?.(`${steps.join(", ")} in one joint change`);
-  const { remove, voters } = change;
-  const votersMax = countVoters(members.filter(({ id }) => !remove.includes(id))) + withoutVote.length;
+  const { remove, voters, votersMax } = change;
   await changeConfiguration(client, { promote, remove, voters, votersMax }, options);
 }

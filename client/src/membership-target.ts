@@ -32,7 +32,7 @@ export interface MemberChange {
   /** All voters after the change, if the user has named them. The change is not made if it would give other voters. */
   readonly voters?: ReadonlySet<bigint> | undefined;
   /** The number of voters after a replacement, as planned. If the old member is gone already, there must not be more. */
-  readonly votersMax?: number;
+  readonly votersMax?: number | undefined;
 }
 
 /** The present configuration with the change. */
@@ -45,6 +45,10 @@ export function withChange(
     .map((member): TargetMember => (promote.includes(member.id) ? { ...member, kind: "voter" } : member));
   const added = learners.filter(({ id }) => !staying.some((member) => member.id === id));
   return [...staying, ...added.map((newcomer): TargetMember => ({ ...newcomer, kind: "learner" }))];
+}
+
+export function countVoters(members: readonly Pick<Member, "kind">[]): number {
+  return members.filter(({ kind }) => kind === "voter").length;
 }
 
 /** Whether no change is in progress. */

@@ -11,7 +11,7 @@ import {
   replaceMembers,
 } from "../membership-change.ts";
 import { type MembershipClient, type PeerCallOptions, withMembershipClient } from "../membership-client.ts";
-import { admissionOf, membersNamed, type Newcomer } from "../membership-target.ts";
+import { admissionOf, countVoters, membersNamed, type Newcomer } from "../membership-target.ts";
 import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
@@ -95,8 +95,8 @@ export interface AddFlags {
 
 export async function addMember(context: CommandContext, flags: AddFlags): Promise<void> {
   await context.withClient(async (client) => {
-    const remove =
-      flags.replace === undefined ? [] : [memberFrom(await client.listMembers(), flags.replace).id];
+    const old = flags.replace === undefined ? undefined : await oldMember(client, flags.replace);
+    const remove = old === undefined ? [] : [old.id];
     const newcomer = await newcomerAt(flags, client, context);
     if (remove.includes(newcomer.id)) {
       const message = `${flags.replace} can't replace itself: nothing was changed. Either it has replaced the old member already, or it still runs with its old data`;
@@ -110,9 +110,17 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       await changeConfiguration(client, { learners: [newcomer] }, changeOptions(context, flags.wait));
       await printListAfterChange(context, client);
     } else {
-      await changeVoters(context, client, list, { add: [newcomer], remove }, flags.wait);
+      const votersMax = old && countVoters(old.others.filter(({ id }) => id !== newcomer.id)) + 1;
+      await changeVoters(context, client, list, { add: [newcomer], remove, votersMax }, flags.wait);
     }
   });
+}
+
+/** The member that is to be replaced, and the other members at that time. */
+async function oldMember(client: Client, text: string): Promise<{ id: bigint; others: readonly Member[] }> {
+  const list = await client.listMembers();
+  const { id } = memberFrom(list, text);
+  return { id, others: list.members.filter((member) => member.id !== id) };
 }
 
 async function changeVoters(

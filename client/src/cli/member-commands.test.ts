@@ -441,25 +441,25 @@ test("an addition succeeds although another client adds a member meanwhile, and 
   expect(shapes().at(-1)).toEqual(["a:voter", "b:voter", "c:voter", "d:voter", "e:voter"]);
 });
 
-test("a replacement adds no voter if another client has replaced the same member meanwhile", async () => {
-  beforeFirstChange(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
-  expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
-    code: 4,
-    stderr: expect.stringContaining("another client has changed the members"),
-  });
-  expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
-});
-
-test("a replacement changes nothing if the old member is replaced while the new replica is slow to answer", async () => {
+function beforeNewcomerAnswers(act: () => void): void {
   newcomer.hooks.membership!.getIdentity = () => {
-    members.splice(2, 1, voter(5n, "e", "http://e:1"));
+    act();
     return identity({});
   };
+}
+
+test.each([
+  ["before the first change", beforeFirstChange],
+  ["before the new replica answers", beforeNewcomerAnswers],
+])("a replacement adds no voter if another client replaces the same member %s", async (_when, before) => {
+  before(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
   expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
     code: 4,
-    stderr: expect.stringContaining("another client has changed the members"),
+    stderr: expect.stringContaining(
+      "another client has replaced the old member, so the new one stays a learner",
+    ),
   });
-  expect(changes).toEqual([]);
+  expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
 });
 
 test("a replacement succeeds if the old member leaves meanwhile", async () => {
