@@ -3,7 +3,7 @@ import { Gate } from "./gate.ts";
 
 const { signal } = new AbortController();
 
-test("waiting tasks run in order after a task has failed, without one that was canceled", async () => {
+test("a failed task frees its place, the waiting tasks run in order, and a canceled one never runs", async () => {
   const gate = new Gate(1);
   const stopping = new AbortController();
   const first = Promise.withResolvers<void>();

@@ -5,7 +5,10 @@ import { canceled, unlessAborted } from "../pause.ts";
  * sharing the work would grow with the square of their number.
  */
 export class SharedReads<T> {
-  /** For each name with a read in progress: the read that follows it, if a caller waits for one. */
+  /**
+   * A name is in this map while it is being read. The value is for callers that arrived during that read: they all get
+   * the result of the next one. It is undefined if nobody has arrived.
+   */
   readonly #next = new Map<string, PromiseWithResolvers<T> | undefined>();
   readonly #read: (name: string) => Promise<T>;
 

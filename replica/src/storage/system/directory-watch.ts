@@ -8,8 +8,8 @@ const CHECK_EVERY_MS = 5000;
 
 /**
  * Notices that a data directory was deleted, unmounted or replaced while it was in use, or that a file of its log or
- * store was deleted. The open files still work, so the replica serves on: if this happens to all members at once, their
- * processes have the only copies of the data.
+ * store was deleted. The open files still work, so the replica keeps running. If this happens to all members at once,
+ * their processes have the only copies of the data.
  * Also notices a change of its owner or permissions, which the open files hide in the same way.
  */
 export class DirectoryWatch {
