@@ -49,7 +49,7 @@ export class Calls {
   readonly endpoints: Endpoints;
   readonly limits: ClientLimits;
   readonly leases: Leases;
-  /** Gets the error when no replica serves a stream for some seconds, and undefined when the stream continues. */
+  /** Gets the cause when a stream or a waiting lock is held up by an outage, and undefined when it continues. */
   onOutage: ((error: Error | undefined) => void) | undefined;
   /** Requests the list of members. */
   readonly #discover: Discover;

@@ -60,6 +60,11 @@ export class Keyspace {
     this.#scope = scope;
   }
 
+  /** @internal For recipes, and for modules that are loaded only when they are needed. */
+  get calls(): Calls {
+    return this.#calls;
+  }
+
   /**
    * Returns a keyspace for the keys with a prefix. Its methods take and return keys without the prefix:
    *

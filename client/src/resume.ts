@@ -2,13 +2,12 @@ import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { type Reason, RstoreError } from "./errors.ts";
+import { Outage } from "./outage.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
 /** Limits the backoff. The number of attempts is not limited. */
 const attemptsUsualMax = 16;
-/** Failures count as an outage when they have lasted this long, which outlasts most elections. */
-const outageMs = 4_000;
 /** A replica limits its streams and watches. The limit may be reached for as long as other clients watch. */
 const placeLimits: ReadonlySet<string | undefined> = new Set(["streams_max", "watches_max"]);
 /** A member that already lacks a leader refuses a stream within this time. */
@@ -24,6 +23,8 @@ export interface StreamAttempt {
   readonly canFailOver: boolean;
   /** To be called after each progress. */
   readonly heard: () => void;
+  /** To be called when the member accepts the stream. This ends no outage: a member without a leader accepts it, too. */
+  readonly accepted: () => void;
 }
 
 /**
@@ -39,8 +40,7 @@ export async function* resume<T>(
   const { endpoints, closed } = calls;
   const given = signal === undefined ? closed : AbortSignal.any([signal, closed]);
   let failures = 0;
-  let firstFailureMs = 0;
-  let isOutage = false;
+  const outage = new Outage((error) => calls.onOutage?.(error));
   let refusals = 0;
   let hasBegun = false;
   for (;;) {
@@ -54,20 +54,22 @@ export async function* resume<T>(
     const left = new AbortController();
     let isLagging: boolean;
     try {
-      const heard = (): void => {
-        if (isOutage) calls.onOutage?.(undefined);
-        isOutage = false;
+      const accepted = (): void => {
         failures = 0;
         hasBegun = true;
         endpoints.succeeded(endpoint);
         calls.heard();
       };
-      yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard });
+      const heard = (): void => {
+        accepted();
+        outage.end();
+      };
+      yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard, accepted });
       return;
     } catch (thrown) {
       if (given.aborted) throw canceled(given);
       if (thrown instanceof RstoreError) throw thrown;
-      if (++failures === 1) firstFailureMs = performance.now();
+      failures++;
       const error = attemptErrorFrom(thrown);
       const hasWaited = performance.now() - beganMs > refusalMaxMs;
       if (hasWaited) refusals = 0;
@@ -77,10 +79,7 @@ export async function* resume<T>(
       // A stream that has already started waits for a free place. A new stream fails with the limit.
       const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
       if (isFull || !(passes(error) || isOld)) throw finalError(error);
-      if (!isOutage && performance.now() - firstFailureMs >= outageMs) {
-        isOutage = true;
-        calls.onOutage?.(error);
-      }
+      outage.failed(error);
       endpoints.failed(endpoint, performance.now());
       if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
       isLagging = lagging.has(error.reason);

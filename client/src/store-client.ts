@@ -34,42 +34,34 @@ type ListOptions = CallOptions & Pick<ReadOptions, "consistency"> & { readonly e
 
 /** The methods of a client that do not depend on its environment. */
 export class StoreClient extends Keyspace {
-  readonly #calls: Calls;
-
   /** @internal */
   constructor(options: ClientOptions, connect: Connect, traits: TransportTraits = {}) {
     const discover = (given?: Pick<CallOptions, "signal">): Promise<unknown> =>
       this.#listMembers({ ...given, consistency: "serializable", isBackground: true }, false);
     const calls = new Calls(options, connectFor(options, connect), discover, traits);
     super(calls, new KeyScope(new Uint8Array(0)));
-    this.#calls = calls;
-  }
-
-  /** @internal For modules that are loaded only when they are needed. */
-  get calls(): Calls {
-    return this.#calls;
   }
 
   /** The known endpoints, given and learned. */
   get endpoints(): readonly string[] {
-    return this.#calls.endpoints.urls;
+    return this.calls.endpoints.urls;
   }
 
   /** The client URL of the leader, if known. */
   get leaderUrl(): string | undefined {
-    return this.#calls.endpoints.leaderUrl;
+    return this.calls.endpoints.leaderUrl;
   }
 
   /** Deletes the history before a revision. The newest value of each key remains. */
   async compact(revision: bigint, options: CallOptions = {}): Promise<AnswerHeader> {
-    const response = await this.#calls.unary(
+    const response = await this.calls.unary(
       KvService.method.compact,
       { revision: revisionField(revision, "revision") },
       {
         ...options,
         write: true,
         unknownAdvice: "the history may have been compacted",
-        pick: (nowMs) => this.#calls.endpoints.forLeader(nowMs),
+        pick: (nowMs) => this.calls.endpoints.forLeader(nowMs),
         header: ({ header }) => header,
       },
     );
@@ -79,7 +71,7 @@ export class StoreClient extends Keyspace {
   /** The state of the replica at `endpoint`, or of any replica. */
   async status(options: CallOptions & { readonly endpoint?: string } = {}): Promise<ReplicaStatus> {
     refuseNullOptions(options, "status");
-    const response = await this.#calls.unary(
+    const response = await this.calls.unary(
       MaintenanceService.method.status,
       {},
       { ...options, write: false, ...this.#at(options.endpoint), header: ({ header }) => header },
@@ -95,7 +87,7 @@ export class StoreClient extends Keyspace {
     options: CallOptions & { readonly endpoint?: string; readonly revision?: bigint } = {},
   ): Promise<HashResult> {
     refuseNullOptions(options, "hash");
-    const response = await this.#calls.unary(
+    const response = await this.calls.unary(
       MaintenanceService.method.hash,
       { revision: revisionField(options.revision ?? 0n, "revision") },
       { ...options, write: false, ...this.#at(options.endpoint), header: ({ header }) => header },
@@ -113,8 +105,8 @@ export class StoreClient extends Keyspace {
   /** `asked` is true if a follower has already answered and named the leader. */
   async #listMembers(options: ListOptions & BackgroundOptions, asked: boolean): Promise<MemberList> {
     const { endpoint } = options;
-    const at = endpoint === undefined ? { pick: this.#calls.pickRead(options) } : this.#at(endpoint);
-    const response = await this.#calls.unary(
+    const at = endpoint === undefined ? { pick: this.calls.pickRead(options) } : this.#at(endpoint);
+    const response = await this.calls.unary(
       ClusterService.method.listMembers,
       { consistency: consistencyFrom(options) },
       { ...options, write: false, ...at, header: ({ header }) => header },
@@ -122,7 +114,7 @@ export class StoreClient extends Keyspace {
     const list = memberListFrom(response);
     const { leaderId, memberId, clusterId } = list.header;
     const urls = list.members.map(({ clientUrl }) => clientUrl);
-    this.#calls.endpoints.learn({ clusterId, configurationIndex: list.configurationIndex, urls });
+    this.calls.endpoints.learn({ clusterId, configurationIndex: list.configurationIndex, urls });
     const anywhere = endpoint === undefined && options.consistency !== "serializable";
     if (!anywhere || asked || leaderId === 0n || leaderId === memberId) return list;
     return this.#listMembers(options, true);
@@ -130,7 +122,7 @@ export class StoreClient extends Keyspace {
 
   /** Closes all connections. Calls in progress fail. Leases that are not revoked end after their TTL. */
   close(): void {
-    void this.#calls.close();
+    void this.calls.close();
   }
 
   /** For `using`: the same as `close()`. */
@@ -143,11 +135,11 @@ export class StoreClient extends Keyspace {
    * not wait for calls in progress.
    */
   async [asyncDispose](): Promise<void> {
-    await this.#calls.close();
+    await this.calls.close();
   }
 
   #at(endpoint: string | undefined): Pick<UnaryOptions<DescMessage>, "pick" | "only"> {
-    const { endpoints } = this.#calls;
+    const { endpoints } = this.calls;
     if (endpoint === undefined) return { pick: (nowMs) => endpoints.any(nowMs) };
     const url = urlField(endpoint, "endpoint");
     return { pick: () => endpoints.at(url), only: true };

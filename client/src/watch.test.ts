@@ -1,7 +1,7 @@
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import type { WatchRequest } from "@rstore/proto/rstore/v1/watch";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Client, textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
@@ -31,20 +31,30 @@ async function watched(streams: readonly (readonly Events[])[]) {
 }
 
 describe("a watch whose stream fails", () => {
-  test("reports an outage once with its cause, and reports its end", async () => {
-    const reports: (string | undefined)[] = [];
+  test.each([
+    ["is refused", false],
+    ["is accepted and gets nothing", true],
+  ])("reports an outage once, and its end, if the stream %s", async (_what, isAccepted) => {
+    const now = performance.now.bind(performance);
+    let attempts = 0;
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 3_000);
+    onTestFinished(() => clock.mockRestore());
     const fake = await replica({
       watch: async function* () {
-        if (reports.length === 0) throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
-        yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+        const isOver = ++attempts === 5;
+        if (isAccepted || isOver)
+          yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+        if (isOver) yield { response: { case: "progress", value: { revision: 5n } } };
+        throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
       },
     });
     const client = clientOf([fake]);
+    const reports: unknown[] = [];
+    client.calls.onOutage = (error) => reports.push(error);
     using watch = client.watch({ prefix: "" });
-    client.calls.onOutage = (error) => reports.push(error?.name);
-    await watch.started();
-    expect(reports).toEqual([expect.any(String), undefined]);
-  }, 30_000);
+    await watch.changes().next();
+    expect(reports).toEqual([expect.any(Error), undefined]);
+  });
 
   test.each<[string, readonly (readonly Events[])[], string, readonly bigint[]]>([
     ["between revisions", [[{ revision: 5n, keys: "ab" }], [{ revision: 6n, keys: "c" }]], "abc", [0n, 6n]],

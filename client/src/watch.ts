@@ -197,7 +197,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     yield takeGroup(false);
   }
 
-  async *#follow({ endpoint, signal, canFailOver, heard }: StreamAttempt): Groups {
+  async *#follow({ endpoint, signal, canFailOver, heard, accepted }: StreamAttempt): Groups {
     const { previous, only } = this.#options;
     const position = this.#position;
     const target: Omit<WatchTarget, "$typeName" | "$unknown"> = {
@@ -212,7 +212,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const request = { watches: [target], progressIntervalMs: BigInt(progressIntervalMs) };
     const responses = streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver);
     for await (const { header, response } of withinSilence(responses, silenceMaxMs, () => silent(endpoint))) {
-      heard();
+      if (response.case === "started") accepted();
+      else heard();
       switch (response.case) {
         case "started":
           this.#cluster.expect(header?.clusterId ?? 0n);
@@ -313,6 +314,6 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
 }
 
 function silent({ url }: Endpoint): AttemptError {
-  const message = `${url} sent nothing for ${silenceMaxMs} ms and may be cut off from changes`;
+  const message = `${url} sent nothing for ${silenceMaxMs} ms: it may be cut off from changes, or a majority may be down`;
   return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true });
 }

@@ -38,6 +38,7 @@ function storeWith(keys: () => readonly Row[], changed = (): void => {}) {
       throw new RstoreError("compacted", "the missed changes are compacted");
     },
     txn: async () => ({ succeeded: false, results: [] }),
+    calls: {},
   };
   return { store: store as unknown as Keyspace, leases };
 }

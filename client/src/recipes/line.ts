@@ -31,11 +31,6 @@ export interface LockOptions extends TurnOptions {
   readonly waitMs?: number;
 }
 
-interface TakeTurnOptions extends LockOptions {
-  /** Gets each error after which the client waits on, and undefined when it has its place in the line. */
-  readonly onOutage?: (error: Error | undefined) => void;
-}
-
 interface TurnParts extends Pick<Turn, "token" | "signal"> {
   readonly key: string;
   /** The lease of the key. Its signal is aborted when the turn is lost or has ended. */
@@ -120,7 +115,7 @@ export async function takeTurn<T>(
   store: Keyspace,
   place: Place,
   task: (turn: Turn) => Promise<T> | T,
-  { waitMs, signal, onOutage, ...options }: TakeTurnOptions,
+  { waitMs, signal, ...options }: LockOptions,
 ): Promise<T> {
   storeField(store);
   nameField(place.name);
@@ -138,12 +133,12 @@ export async function takeTurn<T>(
     if (waitMs === 0) giveUp();
     late.signal.throwIfAborted();
     isWaiting = true;
-    onOutage?.(undefined);
+    store.calls.onOutage?.(undefined);
   };
   const run = (turn: Turn): Promise<T> | T => {
     isWaiting = false;
     hasRun = true;
-    onOutage?.(undefined);
+    store.calls.onOutage?.(undefined);
     clearTimeout(timer);
     return task(turn);
   };
@@ -155,7 +150,7 @@ export async function takeTurn<T>(
       } catch (error) {
         // A waiting client retries during an outage, because the holder may be gone when the store is back.
         if (!(isWaiting && error instanceof RstoreError && passes(error))) throw error;
-        onOutage?.(error);
+        store.calls.onOutage?.(error);
         await pause(waitAgainMs, either);
       }
     }

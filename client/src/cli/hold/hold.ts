@@ -71,9 +71,8 @@ class Holder {
     const { what, name, value, ttlMs, waitMs } = this.#options;
     const { signal } = this.#ending;
     const task = (turn: Turn) => this.#use(client, turn);
-    const onOutage = outageReporter(this.#context);
-    client.calls.onOutage = onOutage;
-    const options = { ttlMs, signal, onOutage, ...(waitMs !== undefined && { waitMs }) };
+    client.calls.onOutage = outageReporter(this.#context);
+    const options = { ttlMs, signal, ...(waitMs !== undefined && { waitMs }) };
     try {
       return await takeTurn(client, { name, value }, task, options);
     } catch (error) {
