@@ -1,4 +1,4 @@
-import { countField, flagField, invalidField, nameOf } from "./call-fields.ts";
+import { countField, flagField, invalidField, nameOf, taskField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
 import { normalUrl } from "./normal-url.ts";
 import type { ClientTracing } from "./tracing/types.ts";
@@ -35,10 +35,15 @@ export interface ClientOptions {
   readonly queueMaxOperations?: number;
   /** Receives the calls and requests as spans; see `@rstore/client/tracing`. */
   readonly tracing?: ClientTracing;
+  /**
+   * Watches, scans, caches, `lead`, `take` and waits for a lock outlast an outage without an error. This function gets
+   * the cause after some seconds, and again every 30 s. It gets undefined when one of them is served again.
+   */
+  readonly onOutage?: (error: Error | undefined) => void;
 }
 
 export type ClientLimits = Required<
-  Omit<ClientOptions, "connectTimeoutMs" | "tls" | "auth" | "endpoints" | "tracing">
+  Omit<ClientOptions, "connectTimeoutMs" | "tls" | "auth" | "endpoints" | "tracing" | "onOutage">
 >;
 
 const defaults: ClientLimits = {
@@ -66,6 +71,7 @@ export function checkedLimits(options: ClientOptions): ClientLimits {
     if (limits[name] !== Number.POSITIVE_INFINITY) countField(limits[name], name, 1);
   }
   if (options.connectTimeoutMs !== undefined) durationField(options.connectTimeoutMs, "connectTimeoutMs");
+  if (options.onOutage !== undefined && options.onOutage !== null) taskField(options.onOutage, "onOutage");
   return {
     ...limits,
     discover: flagField(limits.discover, "discover"),

@@ -2,7 +2,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import type { WatchRequest } from "@rstore/proto/rstore/v1/watch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { type Client, textFrom } from "./index.ts";
+import { type Client, RstoreError, textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
 
@@ -48,12 +48,11 @@ describe("a watch whose stream fails", () => {
         throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
       },
     });
-    const client = clientOf([fake]);
     const reports: unknown[] = [];
-    client.calls.onOutage = (error) => reports.push(error);
+    const client = clientOf([fake], { onOutage: (error) => reports.push(error) });
     using watch = client.watch({ prefix: "" });
     await watch.changes().next();
-    expect(reports).toEqual([expect.any(Error), undefined]);
+    expect(reports).toEqual([expect.any(RstoreError), undefined]);
   });
 
   test.each<[string, readonly (readonly Events[])[], string, readonly bigint[]]>([

@@ -10,6 +10,7 @@ function storeFailingWith(failure: RstoreError): Keyspace {
   let isClaimed = false;
   const store = {
     prefix: () => store,
+    calls: {},
     watch: expect.unreachable,
     lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
     range: async ({ prefix }: { prefix: string }) => ({ keyValues: prefix === "job/" ? [job] : [] }),
@@ -46,6 +47,7 @@ test("take gets a job if the history is compacted between its reads of claims an
   const readJobs = vi.fn(async () => ({ keyValues: [job] })).mockRejectedValueOnce(compacted);
   const store = {
     prefix: () => store,
+    calls: {},
     watch: expect.unreachable,
     lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
     range: async ({ prefix }: { prefix: string }) => (prefix === "job/" ? readJobs() : { keyValues: [] }),
@@ -59,6 +61,7 @@ test("push appends its job if the history is compacted while it looks for the la
   const txn = vi.fn(async () => ({ succeeded: true }));
   const store = {
     prefix: () => store,
+    calls: {},
     watch: expect.unreachable,
     async *rangePages() {
       yield { keyValues: [{ key: Buffer.from("job/0-by-another-program") }] };
@@ -84,6 +87,7 @@ test("take goes on with another lease if its lease is lost while it claims a job
     });
   const store = {
     prefix: () => store,
+    calls: {},
     watch: expect.unreachable,
     lease: async () => {
       lost = new AbortController();
@@ -106,6 +110,7 @@ function storeWithLimit(failure: RstoreError): Keyspace {
     .mockResolvedValueOnce({ succeeded: false, revision: 4n, results: [] });
   const store = {
     prefix: () => store,
+    calls: {},
     watch: expect.unreachable,
     lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
     range: async ({ prefix }: { prefix: string }) => ({ keyValues: prefix === "job/" ? jobs : [] }),
@@ -134,6 +139,7 @@ test("a worker that waits is woken by the end of a claim only if the job is not 
   const keys = ["job/1", "claim/1", "claim/2", "claim/3"];
   const store = {
     prefix: () => store,
+    calls: {},
     lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
     range: async () => ({ keyValues: [], revision: 1n }),
     async *watch() {

@@ -106,6 +106,7 @@ export class Queue {
       let hasJob = false;
       const run = (job: Job) => {
         hasJob = true;
+        this.#store.calls.onOutage?.(undefined);
         return task(job);
       };
       try {
@@ -115,6 +116,7 @@ export class Queue {
         const isOutage =
           error instanceof RstoreError && (passes(error) || error.reason === "lease-not-found");
         if (hasJob || !isOutage || options.signal?.aborted === true) throw error;
+        if (passes(error)) this.#store.calls.onOutage?.(error);
         await pause(takeAgainMs, options.signal);
       }
     }
