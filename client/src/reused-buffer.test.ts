@@ -86,7 +86,7 @@ test("take copies its options, so a retry uses the signal of the call", async ()
     signals.push(signal);
     throw new RstoreError(signals.length === 1 ? "no-leader" : "closed", "no lease");
   };
-  const store = { prefix: () => store, watch() {}, lease } as unknown as Keyspace;
+  const store = { prefix: () => store, watch() {}, lease, calls: {} } as unknown as Keyspace;
   const { signal } = new AbortController();
   const options = { signal };
   const taking = new Queue(store, "mail").take(() => {}, options);

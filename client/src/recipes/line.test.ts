@@ -69,6 +69,13 @@ test("a client watches the key that was created directly before its own, whateve
   expect(watch).toHaveBeenCalledWith({ key: "job/1" }, expect.objectContaining({ startRevision: 6n }));
 });
 
+test("a client does not take the key of another for its own, though both have the same revision", async () => {
+  const lines = [[row("job/9", own.createRevision, 9n)], [own]];
+  const { store, leases } = storeWith(() => lines.shift()!);
+  await takeTurn(store, line, () => {}, {});
+  expect(leases).toHaveLength(2);
+});
+
 test("other keys and longer names below the name of a line are not in it", async () => {
   const others = [row("job/1", 2n), row("job/eu/0000000000000001", 3n, 1n)];
   const { store } = storeWith(() => [...others, own]);
@@ -229,8 +236,14 @@ test("calls of one client that ask for a turn at the same time share the reads o
   });
   const read = vi.fn(() => keys);
   const { store } = storeWith(read);
-  let revision = 0n;
-  const sharing = { ...store, put: async () => ({ revision: ++revision }) } as unknown as Keyspace;
+  let granted = 0n;
+  const sharing = {
+    ...store,
+    lease: () => store.lease().then((lease) => ({ ...lease, id: ++granted })),
+    put: async (_key: string, _value: string, { lease }: { lease: { id: bigint } }) => ({
+      revision: lease.id,
+    }),
+  } as unknown as Keyspace;
   const turns = await Promise.allSettled(keys.map(() => takeTurn(sharing, line, () => {}, { waitMs: 0 })));
   expect(turns.map(({ status }) => status)).toEqual(["fulfilled", ...Array(99).fill("rejected")]);
   expect(read.mock.calls.length).toBeLessThan(5);

@@ -188,7 +188,8 @@ async function waitAndRun<T>(
     let isTurn = false;
     try {
       const { revision } = await store.put(key, value, { lease, expectedModRevision: 0n, signal: either });
-      if (!(await waitForTurn(store, name, revision, either, beforeWait))) {
+      const own = { lease: lease.id, createRevision: revision };
+      if (!(await waitForTurn(store, name, own, either, beforeWait))) {
         lease.lose(new RstoreError("lease-not-found", `${key} was deleted while it waited for its turn`));
         continue;
       }
@@ -222,14 +223,17 @@ export function isOfLine(keyWithoutPrefix: string, lease: bigint | undefined): b
 async function waitForTurn(
   store: Keyspace,
   name: string,
-  revision: bigint,
+  own: Omit<Waiter, "key">,
   signal: AbortSignal,
   beforeWait: () => void,
 ): Promise<boolean> {
   const lines = linesOf(store);
   for (;;) {
     const { waiters, at } = await lines.read(name, signal);
-    const position = waiters.findIndex(({ createRevision }) => createRevision === revision);
+    // In a store that was created anew, the key of another client may have the same revision.
+    const position = waiters.findIndex(
+      ({ lease, createRevision }) => lease === own.lease && createRevision === own.createRevision,
+    );
     const before = waiters[position - 1];
     if (before === undefined) return position === 0;
     beforeWait();
@@ -240,6 +244,7 @@ async function waitForTurn(
 
 interface Waiter {
   readonly key: string;
+  readonly lease: bigint | undefined;
   readonly createRevision: bigint;
 }
 
@@ -267,7 +272,7 @@ async function readLine(store: Keyspace, name: string): Promise<Line> {
     at = page.revision;
     for (const { key: bytes, createRevision, lease } of page.keyValues) {
       const key = textFrom(bytes);
-      if (isOfLine(key.slice(prefix.length), lease)) waiters.push({ key, createRevision });
+      if (isOfLine(key.slice(prefix.length), lease)) waiters.push({ key, lease, createRevision });
     }
   }
   return { waiters: waiters.sort((a, b) => Number(a.createRevision - b.createRevision)), at };
