@@ -6,7 +6,7 @@ import { canChange, canLose } from "./quorum-guard.ts";
 import type { ChangeMembership, Step } from "./step.ts";
 import {
   isConfigured,
-  isDiskGoing,
+  isDataGoing,
   isNodeLost,
   isStaleDisk,
   recordedVoters,
@@ -99,12 +99,12 @@ export function isLostForGood(view: View, index: number): boolean {
 }
 
 /**
- * Whether the store loses its majority for good when the slot's pod ends: the volume is deleted with the pod, and the
+ * Whether the store loses its majority for good when the slot's pod ends: the data ends with the pod, and the
  * other voters are no majority. False if the pod was never scheduled, because it has no data yet. During an adoption the
  * voters are unknown, and the result is true for every disk that is not blank.
  */
 export function isLastOfMajority(view: View, slot: Slot): boolean {
-  if (!isDiskGoing(slot) || slot.replica?.waiting === "Unschedulable") return false;
+  if (!isDataGoing(slot) || slot.replica?.waiting === "Unschedulable") return false;
   const known = [...view.voters, ...recordedVoters(view)];
   if (known.length === 0) return slot.report.kind !== "blank";
   const voter = known.find(({ id }) => view.slotOf(id) === slot.index);

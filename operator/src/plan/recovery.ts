@@ -10,7 +10,14 @@ import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
 import { describeSlots, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { isDiskGoing, orderedSlots, recordedVoters, reportedId, type View } from "./view.ts";
+import {
+  hasLostDirectory,
+  isDataGoing,
+  orderedSlots,
+  recordedVoters,
+  reportedId,
+  type View,
+} from "./view.ts";
 
 /** The slots of a store without a majority, except for those that have no data of a member. */
 interface Remains {
@@ -29,7 +36,7 @@ function remainsOf(view: View): Remains {
   const awaited: Slot[] = [];
   for (const slot of slotsWithData(view)) {
     const { index, report } = slot;
-    if (report.kind === "member" && report.logEnd !== undefined && !isDiskGoing(slot)) {
+    if (report.kind === "member" && report.logEnd !== undefined && !isDataGoing(slot)) {
       disks.push({ slot: index, memberId: report.memberId, ...report.logEnd });
     } else if (isDiskLost(slot)) lost.push(slot);
     else awaited.push(slot);
@@ -137,12 +144,12 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
     return { findings: [majorityLost(`${what}. ${advice}`)] };
   }
   // The disk of such a member ends with its process, and may be the last copy of the data.
-  const going = awaited.filter((slot) => slot.report.kind === "member" && isDiskGoing(slot));
+  const going = awaited.filter((slot) => slot.report.kind === "member" && isDataGoing(slot));
   const staying = awaited.filter((slot) => !going.includes(slot));
   const mute = staying.filter(({ report }) => report.kind === "member" && report.leaderless);
   const others = staying.filter((slot) => !mute.includes(slot));
   const advice = [
-    ...(going.length === 0 ? [] : [warnOfDeletedClaims(view, indicesOf(going))]),
+    ...warnOfDeletedData(view, going),
     ...(others.length === 0
       ? []
       : [
@@ -155,6 +162,16 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
         ]),
   ];
   return { steps: updateMute(view, mute), findings: [majorityLost([what, ...advice].join(". "))] };
+}
+
+function warnOfDeletedData(view: View, slots: readonly Slot[]): readonly string[] {
+  const withFiles = indicesOf(slots.filter((slot) => !hasLostDirectory(slot)));
+  const withoutFiles = indicesOf(slots.filter(hasLostDirectory));
+  const save = `The store can't go on with ${describeSlots(view, withoutFiles)}, whose files were deleted. Run \`rstore export --serializable\` there to save the keys, and only then delete claim and pod`;
+  return [
+    ...(withFiles.length === 0 ? [] : [warnOfDeletedClaims(view, withFiles)]),
+    ...(withoutFiles.length === 0 ? [] : [save]),
+  ];
 }
 
 function warnOfDeletedClaims(view: View, slots: readonly number[]): string {
@@ -233,7 +250,9 @@ function recoverDisk(view: View, slot: Slot | undefined, index: number): Outcome
     return { findings: [recovering(message), trouble(`Pod${waiting}`, message)] };
   }
   if (slot !== undefined && isLastOfMajority(view, slot)) {
-    return { findings: [majorityLost(`the recovery waits. ${warnOfDeletedClaims(view, [index])}`)] };
+    return {
+      findings: [majorityLost(["the recovery waits", ...warnOfDeletedData(view, [slot])].join(". "))],
+    };
   }
   const reason = `the process starts again to recover the disk in slot ${index}`;
   return {

@@ -14,7 +14,15 @@ import { type Outcome, progress } from "./outcome.ts";
 import { canLose } from "./quorum-guard.ts";
 import { describeSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { isDiskGoing, isNodeThere, membersAt, orderedSlots, reportedId, type View } from "./view.ts";
+import {
+  hasLostDirectory,
+  isDiskGoing,
+  isNodeThere,
+  membersAt,
+  orderedSlots,
+  reportedId,
+  type View,
+} from "./view.ts";
 
 /** How long a process may neither be ready nor answer before it counts as not serving. */
 export const START_GRACE_SECONDS = 60;
@@ -114,6 +122,13 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("Rolling", message)] };
   }
   if (isLastDue) return {};
+  // A member that has lost its files does not come back, and a store of one or two can't replace it.
+  const irreplaceable =
+    view.voters.length > 2 ? [] : due.filter((index) => hasLostDirectory(view.slot(index)!));
+  if (irreplaceable.length > 0) {
+    const message = `the rolling change waits until the store has three members, because a restart would lose the data of ${describeSlots(view, irreplaceable)}`;
+    return { findings: [progress("RollingWaits", message)] };
+  }
   const mending = weak.length > 0 ? proposeMending(goal, weak) : undefined;
   if (mending !== undefined) {
     const message = `processes of members that are not ready or lag behind are being replaced first: ${describeSlots(view, weak)}`;

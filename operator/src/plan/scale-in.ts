@@ -10,7 +10,7 @@ import {
 import { allMissingLinks, describeNoSuccessor } from "./missing-links.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
-import { counted, isDiskGoing, type View } from "./view.ts";
+import { counted, isDataGoing, type View } from "./view.ts";
 
 /**
  * Removes the voters in the highest slots in one joint change, which also promotes learners that are ready. If the
@@ -26,8 +26,8 @@ export function planScaleIn(goal: Goal): Outcome {
   const rest = view.voters.map(({ id }) => id).filter((id) => !victims.includes(id));
   const target = [...rest, ...newcomers];
   const reason = `scale in to ${counted(goal.wanted, "replica")}: remove ${describeMembers(view, victims)}`;
-  // A store of one or two can't replace a member whose volume was deleted, so the replacement comes first.
-  const withoutVolume = goal.wanted <= 2 ? rest.filter((id) => runsOnDeletedVolume(view, id)) : [];
+  // A store of one or two can't replace a member whose volume or files were deleted, so the replacement comes first.
+  const withoutVolume = goal.wanted <= 2 ? rest.filter((id) => runsOnDeletedData(view, id)) : [];
   const isSafe = withoutVolume.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
   const proposal = isSafe ? proposeVoters(view, target, reason) : undefined;
   if (proposal !== undefined) {
@@ -46,7 +46,7 @@ export function planScaleIn(goal: Goal): Outcome {
   return { findings: [trouble("ScaleInWaits", `${waits} ${cause}`)] };
 }
 
-function runsOnDeletedVolume(view: View, id: MemberId): boolean {
+function runsOnDeletedData(view: View, id: MemberId): boolean {
   const slot = view.slot(view.slotOf(id) ?? -1);
-  return view.live.has(id) && slot !== undefined && isDiskGoing(slot);
+  return view.live.has(id) && slot !== undefined && isDataGoing(slot);
 }

@@ -148,14 +148,24 @@ export function isDiskGoing({ claim }: Slot): boolean {
   return claim === undefined || claim.deleting;
 }
 
+/** Whether the replica serves from open files that were deleted. */
+export function hasLostDirectory({ report }: Slot): boolean {
+  return report.kind === "member" && report.directory === "lost";
+}
+
+/** Whether the member's data ends with its process, because its claim or its files were deleted. */
+export function isDataGoing(slot: Slot): boolean {
+  return isDiskGoing(slot) || hasLostDirectory(slot);
+}
+
 /**
- * Whether a live voter has a volume that outlives its process. Otherwise a majority is not enough: somebody may be
+ * Whether a live voter has data that outlives its process. Otherwise a majority is not enough: somebody may be
  * deleting the other pods right now, and the plan would end the last copy of the data.
  */
 export function hasLastingCopy(view: View): boolean {
   return view.voters.some(({ id }) => {
     const slot = view.slot(view.slotOf(id) ?? -1);
-    return view.live.has(id) && slot !== undefined && !isDiskGoing(slot);
+    return view.live.has(id) && slot !== undefined && !isDataGoing(slot);
   });
 }
 

@@ -284,9 +284,9 @@ const degraded = {
   },
   DirectoryLost: {
     meaning:
-      "The data directory of a running member was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",
+      "The data directory of a running member, or a file of its log or store, was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",
     action:
-      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`. Then [replace the members](../guide/running.md#replace-a-member), one at a time.",
+      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`, with `--serializable` if there is no leader. Then [replace the members](../guide/running.md#replace-a-member), one at a time. In a store of one or two, raise `spec.replicas` to 3 first: rolling changes wait for that.",
   },
   DirectoryNotWritable: {
     meaning:
@@ -335,8 +335,9 @@ const degraded = {
   },
   ScaleInWaits: {
     meaning:
-      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim that was deleted.",
-    action: "Wait until they are back or replaced, or raise `spec.replicas` again.",
+      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim or a data directory that was deleted.",
+    action:
+      "Wait until they are back or replaced, or raise `spec.replicas` again. A member without its data directory is not replaced by itself: [replace it](../guide/running.md#replace-a-member).",
   },
   ScaleOutGivenUp: {
     meaning:

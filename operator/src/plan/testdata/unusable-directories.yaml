@@ -12,4 +12,87 @@ given:
   slots: [ { says: lost-directory a }, { says: denied-directory b }, { says: lost-directory c } ]
 steps: []
 conditions:
-  Degraded: "True DirectoryLost: the data directory was deleted, unmounted or replaced under a running replica: slots 0, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "a rolling change does not end the only member when it has lost its data directory"
+given:
+  template: { wanted: h2, current: h1 }
+  spec: { replicas: 1 }
+  configuration: { voters: a, leader: a }
+  slots: [ { says: lost-directory a } ]
+steps: []
+conditions:
+  Progressing: "True RollingWaits: the rolling change waits until the store has three members, because a restart would lose the data of slot 0"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a rolling change ends a member without a data directory when the others are a majority"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: member a }, { says: lost-directory b }, { says: member c } ]
+steps:
+  - "setTemplate h2 # a rolling change begins"
+  - "latch Restart slot 1 pod-1 @10 # slot 1 has an old template"
+  - "restartSlot 1 pod-1 evict # slot 1 has an old template"
+conditions:
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0, 1, 2"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a scale-in to one waits while the member that would stay has no data directory"
+given:
+  spec: { replicas: 1 }
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: lost-directory a }, { says: member b }, { says: member c } ]
+steps:
+  - "setBudget 3 of 0 1 2 # evictions must leave 3 of the voters in slots 0, 1, 2"
+conditions:
+  Degraded: "True ScaleInWaits: the scale-in to 1 replica waits until these members have new volumes: a (slot 0); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "without a leader, a member that has lost its data directory is not restarted for a new template"
+given:
+  template: { wanted: h2, current: h1 }
+  spec: { replicas: 3 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots: [ { says: lost-directory-leaderless a 300 }, { says: leaderless b 300 }, { says: leaderless c 300 } ]
+steps:
+  - "setTemplate h2 # members without a leader need the new template"
+  - "restartSlot 1 pod-1 delete # slot 1 has an old template, with which no leader is elected"
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "True Rolling: no leader is elected: processes with an old template are being replaced, one at a time"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "no recovery is proposed with a member that has lost its data directory, since the recovery restarts it"
+given:
+  spec: { replicas: 3, recover: {} }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots: [ { says: lost-directory-leaderless a 60 2@90 }, { says: blank b2 }, { says: blank c2 } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a recorded recovery does not end a member that has lost its data directory meanwhile"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+    recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" }
+  slots: [ { says: lost-directory-leaderless a 60 2@90 }, { says: blank b2 }, { says: blank c2 } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the recovery waits. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
