@@ -1505,7 +1505,7 @@ spec:
                   message: "access needs tls.clients, Required or Optional: without TLS, tokens could be read on the way"
                 - rule: has(self.access) || !has(oldSelf.access) || !oldSelf.access.enabled || self.tls.clients != 'Disabled'
                   fieldPath: .access
-                  message: "removing access does not switch access control off, and without tls.clients pods have no tokens to call with: set access: {enabled: false}, and remove it afterwards"
+                  message: "removing access does not switch access control off, and without tls.clients pods have no tokens to call with: set access: {enabled: false}, and remove it when calls without a token succeed"
                 - rule: "!has(self.access) || !self.access.enabled || self.access.metrics != 'Users' || self.tls.metrics != 'Disabled'"
                   fieldPath: .access
                   message: "metrics: Users needs tls.metrics, Required or Optional: without TLS, passwords and tokens could be read on the way"

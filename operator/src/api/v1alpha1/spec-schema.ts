@@ -303,7 +303,7 @@ export const specSchema = z
         rule: "has(self.access) || !has(oldSelf.access) || !oldSelf.access.enabled || self.tls.clients != 'Disabled'",
         fieldPath: ".access",
         message:
-          "removing access does not switch access control off, and without tls.clients pods have no tokens to call with: set access: {enabled: false}, and remove it afterwards",
+          "removing access does not switch access control off, and without tls.clients pods have no tokens to call with: set access: {enabled: false}, and remove it when calls without a token succeed",
       },
       {
         rule: "!has(self.access) || !self.access.enabled || self.access.metrics != 'Users' || self.tls.metrics != 'Disabled'",
