@@ -117,7 +117,7 @@ export const raftMessages = defineMessages({
   },
   "snapshot.fetch.failed": {
     level: "warn",
-    text: "the received snapshot cannot be used: {message}",
+    text: "discards the received snapshot: {message}",
     fields: { reason: "the error code of the storage", message: "the error" },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["reason"] },
     meaning:
