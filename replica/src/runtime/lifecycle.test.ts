@@ -317,6 +317,7 @@ describe("what a replica is", () => {
   test("a member whose store was lost tells callers if its disk has no room for the snapshot", async () => {
     const begin = () => Promise.reject(new StorageError("noSpace", "no room"));
     const replica = startRecovery({ incoming: { begin } });
+    replica.recovery!.peers.called({ memberId: 5n, peerUrl: "http://b:4101" });
     expect(() => replica.expectMember()).toThrow("the store was lost and is being fetched from a peer");
     await expect
       .poll(() => replica.recovery!.problem)
@@ -325,14 +326,24 @@ describe("what a replica is", () => {
     replica.recovery!.stop();
   });
 
-  test("the only member advises a restore when its store was lost", () => {
+  test("a member that asks its peers for its lost store says when waiting does not help", () => {
+    const replica = startRecovery({});
+    replica.recovery!.stop();
+    replica.recovery!.peers.called({ memberId: 5n, peerUrl: "http://b:4101" });
+    expect(() => replica.expectMember()).toThrow("if all members report this, restore a backup");
+  });
+
+  test.each([
+    ["names only this member", true],
+    ["has no configuration, as after a restore", false],
+  ])("a member whose store was lost advises a restore if its log %s", (_, isKnown) => {
     const id = memberId();
     const context = encodeMemberRecords(
       [{ id, name: "a", peerUrl: "http://a:4101", clientUrl: "", joinedIndex: 1n }],
       1,
     );
     const alone = { voters: [id], outgoing: [], learners: [], learnersNext: [], context };
-    const configuration = { index: 1n, configuration: alone };
+    const configuration = isKnown ? { index: 1n, configuration: alone } : undefined;
     const replica = startRecovery({
       start: { kind: "needsSnapshot", minIndex: 10n, configuration, reason: "damaged" },
     });

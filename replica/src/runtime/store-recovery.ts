@@ -58,13 +58,13 @@ export class StoreRecovery {
 
   /** Why the replica does not serve. */
   get problem(): string {
-    // Members that were added later are known only when they call.
-    if (this.peers.records.length === 1 && this.#addresses.length === 0) {
+    // Members that the log's base does not name are known only when they call. After a restore it names none.
+    if (this.#addresses.length === 0) {
       return "the store was lost, and no peer is known to fetch it from: if this is the only member, restore a backup";
     }
     return this.#receiver.lacksRoom
       ? `the store was lost, and ${NO_ROOM_FOR_SNAPSHOT}`
-      : "the store was lost and is being fetched from a peer";
+      : "the store was lost and is being fetched from a peer: if all members report this, restore a backup";
   }
 
   start(): void {
