@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -104,5 +105,17 @@ test.each(["list", "verify"])(
     writeFileSync(file, "a snapshot of something else");
     const other = await runCli(["backup", command, file]);
     expect(other.stderr).toContain("monday.bak is not a backup of rstore");
+  },
+);
+
+test.each(["backup list", "backup verify", "restore"])(
+  "%s refuses a pipe, since a backup is read more than once",
+  async (command) => {
+    const pipe = join(emptyTarget().folder, "pipe");
+    execFileSync("mkfifo", [pipe]);
+    expect(await runCli([...command.split(" "), pipe])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`${pipe} is a pipe`),
+    });
   },
 );

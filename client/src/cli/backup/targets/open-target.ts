@@ -32,6 +32,10 @@ export async function openTarget(io: CliIo, place: string, signal?: AbortSignal)
   }
   const path = resolve(io.cwd, place);
   const found = await stat(path).catch(() => undefined);
+  // A backup is opened once for its header and again for its data, and a pipe gives its bytes only once.
+  if (found?.isFIFO() === true) {
+    throw new CliError(exitCodes.usage, `${place} is a pipe, but a backup must be in a file or a folder`);
+  }
   const isFile = found === undefined ? place.endsWith(BACKUP_SUFFIX) : !found.isDirectory();
   return isFile ? new FileTarget(path) : new FolderTarget(path);
 }
