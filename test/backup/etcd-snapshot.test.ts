@@ -85,8 +85,8 @@ describe.each<[string, () => Promise<string>]>([
     const again = ["restore", file, "--data-dir", join(restored.directory, "other")];
     expect((await rstore(undefined, again)).stderr).toContain("snapshot.db is damaged: its SHA-256 is wrong");
     writeFileSync(file, bytes.subarray(0, -100));
-    expect((await rstore(undefined, again)).stderr).toContain(
-      "it is cut off, or a copy of a running etcd's file",
+    expect((await rstore(undefined, again)).stderr).toMatch(
+      /it is cut off, or a copy of a running etcd's file.* A file that is cut off can't be restored/,
     );
   });
 });

@@ -70,7 +70,7 @@ async function isDatabase(path: string): Promise<boolean> {
 async function verifyHash(path: string): Promise<void> {
   const { size } = await stat(path);
   if (size % SECTOR_BYTES !== HASH_BYTES) {
-    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of the file`;
+    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of a whole copy of member/snap/db. A file that is cut off can't be restored`;
     throw new BackupError(message);
   }
   const hash = createHash("sha256");
