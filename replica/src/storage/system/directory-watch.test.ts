@@ -1,5 +1,5 @@
 import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { access } from "node:fs/promises";
+import { access, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Layout, layoutOf } from "../layout.ts";
@@ -42,30 +42,63 @@ test("reports a data directory whose files were deleted or replaced, until they 
   expect(watch.problems()[0]).toContain('"rstore backup create FOLDER"');
 });
 
-test.each([
-  ["log/segment", "log"],
-  ["store/data.mdb", "store/data.mdb"],
-])("reports that %s was deleted while it is open", async (deleted, named) => {
+const retired = "0000000000000001-00000000000000aa";
+const current = "0000000000000002-00000000000000bb";
+
+test.each<[string, (layout: Layout) => void, string]>([
+  ["a file of the log is deleted", ({ log }) => rmSync(join(log, current)), "log"],
+  [
+    "a file of the log is renamed",
+    ({ log }) => renameSync(join(log, current), join(log, `${current}.1`)),
+    "log",
+  ],
+  ["the folder of the log is renamed", ({ log }) => renameSync(log, `${log}.old`), "log"],
+  ["the store is deleted", ({ storeFile }) => rmSync(storeFile), "store/data.mdb"],
+])("reports that %s while it is open", async (_what, lose, named) => {
   const folder = temporaryFolder();
   const layout = filledLayout(folder);
   const openSegment = (name: string) => {
     writeFileSync(join(layout.log, name), "");
     return systemFiles.openLogFile(join(layout.log, name));
   };
-  const segment = await openSegment("segment");
+  const segment = await openSegment(current);
   // The log closes a file before it removes it.
-  await (await openSegment("retired")).close();
-  rmSync(join(layout.log, "retired"));
+  await (await openSegment(retired)).close();
+  rmSync(join(layout.log, retired));
   const watch = await DirectoryWatch.start(layout, 1);
   onTestFinished(async () => {
     watch.close();
     await segment.close();
     removeFolder(folder);
   });
-  rmSync(join(folder, deleted));
+  lose(layout);
   const problem = expect.stringContaining(`${join(folder, named)} was deleted`);
   await vi.waitFor(() => expect(watch.problems()).toEqual([problem]));
   expect(watch.isInPlace).toBe(false);
+});
+
+test("a file that the log renames for reuse during a check is not reported", async () => {
+  const folder = temporaryFolder();
+  const layout = filledLayout(folder);
+  writeFileSync(join(layout.log, current), "");
+  const segment = await systemFiles.openLogFile(join(layout.log, current));
+  const watch = await DirectoryWatch.start(layout, 1);
+  onTestFinished(async () => {
+    watch.close();
+    await segment.close();
+    vi.mocked(readdir).mockRestore();
+    removeFolder(folder);
+  });
+  const problems: string[] = [];
+  vi.mocked(readdir)
+    .mockClear()
+    .mockResolvedValueOnce([retired] as never)
+    .mockImplementation(async () => {
+      problems.push(...watch.problems());
+      return [current] as never;
+    });
+  await vi.waitFor(() => expect(vi.mocked(readdir).mock.calls.length).toBeGreaterThan(2));
+  expect(problems).toEqual([]);
 });
 
 test("reports a folder that the replica may no longer write to, until it may again", async () => {

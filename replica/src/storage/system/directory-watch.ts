@@ -1,14 +1,16 @@
 import type { BigIntStats } from "node:fs";
-import { access, constants, stat } from "node:fs/promises";
+import { access, constants, readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Layout } from "../layout.ts";
-import { hasDeletedLogFile, systemFiles } from "./system-files.ts";
+import { parseSegmentName } from "../segments/segment-maker.ts";
+import { openLogInodes, unlessMissing } from "./system-files.ts";
 
 const CHECK_EVERY_MS = 5000;
 
 /**
  * Notices that a data directory was deleted, unmounted or replaced while it was in use, or that a file of its log or
- * store was deleted. The open files still work, so the replica keeps running. If this happens to all members at once,
+ * store is gone. The open files still work, so the replica keeps running. If this happens to all members at once,
  * their processes have the only copies of the data.
  * Also notices a change of its owner or permissions, which the open files hide in the same way.
  */
@@ -77,15 +79,26 @@ export class DirectoryWatch {
 
   async #findLost(): Promise<string | undefined> {
     const { directory, log, storeFile } = this.#layout;
-    const { dev, ino, nlink } = await statLock(this.#layout);
+    const { dev, ino } = await statLock(this.#layout);
     if (dev !== this.#opened.dev || ino !== this.#opened.ino) return directory;
-    // A file system that does not count links reports none for every file.
-    if (nlink > 0n && (await hasDeletedLogFile(log))) return `a file in ${log}`;
+    // One listing can miss a file that the log is renaming for reuse, but the next one finds it.
+    const [first, second] = [await missingSegments(log), await missingSegments(log)];
+    if (first.some((inode) => second.includes(inode))) return `a file in ${log}`;
     // During a reset the store is missing for a moment, so only two checks in a row count.
     const wasMissing = this.#wasStoreMissing;
-    this.#wasStoreMissing = (await systemFiles.stat(storeFile)) === undefined;
+    this.#wasStoreMissing = (await unlessMissing(stat(storeFile))) === undefined;
     return wasMissing && this.#wasStoreMissing ? storeFile : undefined;
   }
+}
+
+/** The inodes of the open files of the log that the next start would not find. */
+async function missingSegments(log: string): Promise<bigint[]> {
+  const open = await openLogInodes(log);
+  const names = (await unlessMissing(readdir(log)))?.filter(parseSegmentName) ?? [];
+  const found = await Promise.all(
+    names.map((name) => unlessMissing(stat(join(log, name), { bigint: true }))),
+  );
+  return open.filter((inode) => !found.some((file) => file?.ino === inode));
 }
 
 /** The main folders and files that this user may not read and write. Those that don't exist are left out. */

@@ -37,12 +37,12 @@ async function refusesNewFile(folder: string): Promise<boolean> {
 /** The open files of logs, with their folders. */
 const openLogFiles = new Map<FileHandle, string>();
 
-/** Whether an open log file in this folder has lost its name. A log closes a file before it removes it. */
-export async function hasDeletedLogFile(folder: string): Promise<boolean> {
-  for (const [handle, parent] of openLogFiles) {
-    if (parent === resolve(folder) && (await handle.stat()).nlink === 0) return true;
-  }
-  return false;
+/** The inodes of the log files that were opened in this folder. A log closes a file before it removes it. */
+export function openLogInodes(folder: string): Promise<bigint[]> {
+  const handles = [...openLogFiles].flatMap(([handle, parent]) =>
+    parent === resolve(folder) ? [handle] : [],
+  );
+  return Promise.all(handles.map(async (handle) => (await handle.stat({ bigint: true })).ino));
 }
 
 async function openLogFile(path: string): Promise<LogFile> {
@@ -127,7 +127,7 @@ export const systemFiles: FileSystem = {
   },
 };
 
-async function unlessMissing<T>(found: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(found: Promise<T>): Promise<T | undefined> {
   try {
     return await found;
   } catch (error) {
