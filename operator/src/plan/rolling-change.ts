@@ -11,7 +11,7 @@ import {
 import { describeNoSuccessor, lastingLinks } from "./missing-links.ts";
 import type { PlanInput, Replica, Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
-import { canLose } from "./quorum-guard.ts";
+import { canLose, majority } from "./quorum-guard.ts";
 import { describeSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
@@ -122,11 +122,17 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("Rolling", message)] };
   }
   if (isLastDue) return {};
-  // A member that has lost its files does not come back, and a store of one or two can't replace it.
-  const irreplaceable =
-    view.voters.length > 2 ? [] : due.filter((index) => hasLostDirectory(view.slot(index)!));
-  if (irreplaceable.length > 0) {
-    const message = `the rolling change waits until the store has three members, because a restart would lose the data of ${describeSlots(view, irreplaceable)}`;
+  // A member that has lost its files does not come back, and may end at any time. Replacing it needs a majority.
+  const withoutFiles = orderedSlots(view).filter(
+    (slot) => hasLostDirectory(slot) && view.voterAt(slot.index),
+  );
+  if (withoutFiles.length > 0 && view.voters.length - withoutFiles.length < majority(view.voters.length)) {
+    const slots = describeSlots(
+      view,
+      withoutFiles.map(({ index }) => index),
+    );
+    const awaited = view.voters.length > 2 ? "a majority has its files" : "the store has three members";
+    const message = `the rolling change waits until ${awaited}, because a restart would lose the data of ${slots}`;
     return { findings: [progress("RollingWaits", message)] };
   }
   const mending = weak.length > 0 ? proposeMending(goal, weak) : undefined;

@@ -286,7 +286,7 @@ const degraded = {
     meaning:
       "The data directory of a running member, or a file of its log or store, was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",
     action:
-      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`, with `--serializable` if there is no leader. Then [replace the members](../guide/running.md#replace-a-member), one at a time. In a store of one or two, raise `spec.replicas` to 3 first: rolling changes wait for that.",
+      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`, with `--serializable` if there is no leader. Then [replace the members](../guide/running.md#replace-a-member), one at a time. In a store of one or two, raise `spec.replicas` to 3 first. Rolling changes wait until a majority has its files.",
   },
   DirectoryNotWritable: {
     meaning:

@@ -38,6 +38,16 @@ conditions:
   Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0, 1, 2"
   Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
 ---
+title: "a rolling change ends no member while a majority has lost its data directories"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: member c } ]
+steps: []
+conditions:
+  Progressing: "True RollingWaits: the rolling change waits until a majority has its files, because a restart would lose the data of slots 0, 1"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
 title: "a scale-in to one waits while the member that would stay has no data directory"
 given:
   spec: { replicas: 1 }
@@ -96,3 +106,11 @@ conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the recovery waits. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a member on a deleted claim is not ended while the others have lost their data directories"
+given:
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: member c, claim: deleting } ]
+steps: []
+conditions:
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
