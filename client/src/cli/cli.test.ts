@@ -354,6 +354,19 @@ describe("the cluster", () => {
     expect(stderr).toMatch(/fewer than a majority .*: bring the others back/);
   });
 
+  test("status does not count a member that fetches its store among those that don't answer", async () => {
+    const other = await new FakeReplica().start();
+    onTestFinished(() => other.stop());
+    const header = { ...fake.header(), leaderId: 0n };
+    fake.hooks.maintenance = { status: () => ({ header, role: Role.FOLLOWER }) };
+    other.hooks.maintenance = {
+      status: () => ({ header: { ...header, memberId: 2n }, role: Role.UNINITIALIZED }),
+    };
+    const { stderr } = await rstore(["--endpoints", `${fake.url},${other.url}`, "status", "--only"]);
+    expect(stderr).toContain("no leader can be elected until members have fetched their lost stores");
+    expect(stderr).not.toContain("fewer than a majority");
+  });
+
   test("status says that replicas belong to different clusters (B3)", async () => {
     const other = await new FakeReplica().start();
     onTestFinished(() => other.stop());

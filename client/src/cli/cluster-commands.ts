@@ -77,9 +77,7 @@ function addStatus(program: Command, io: CliIo): void {
           "if the cluster exists already, don't: the new one would have no data. Give --endpoints of its other members, and see docs/guide/standalone.md#a-lost-or-damaged-disk",
         );
       } else if (isMajorityMissing(all.map(({ result }) => result))) {
-        context.progress(
-          "fewer than a majority of the members answer, and they know no leader: bring the others back. If their disks are lost for good, see docs/guide/backup.md#when-the-majority-is-lost-for-good",
-        );
+        context.progress(missingMajorityText(all.map(({ result }) => result)));
       }
     });
 }
@@ -96,6 +94,14 @@ function isMajorityMissing(all: readonly (ReplicaStatus | undefined)[]): boolean
   const members = all.filter((one) => one !== undefined && one.role !== "uninitialized");
   const voters = members.filter((one) => one?.role !== "learner");
   return voters.length * 2 <= all.length && members.every((one) => one?.header.leaderId === 0n);
+}
+
+/** Members that fetch their stores have no vote meanwhile, and complete the majority by themselves. */
+function missingMajorityText(all: readonly (ReplicaStatus | undefined)[]): string {
+  const votersOrFetching = all.filter((one) => one !== undefined && !isBlank(one) && one.role !== "learner");
+  return votersOrFetching.length * 2 > all.length
+    ? "no leader can be elected until members have fetched their lost stores: start all other members, and wait. If no fetch begins, see docs/runbooks/replicas.md#rstorestorefetchedagain"
+    : "fewer than a majority of the members answer, and they know no leader: bring the others back. If their disks are lost for good, see docs/guide/backup.md#when-the-majority-is-lost-for-good";
 }
 
 /** Members advertise addresses of their own network. Through a port-forward, only the given endpoint is reachable. */
