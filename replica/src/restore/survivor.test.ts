@@ -86,6 +86,19 @@ test("the disk of a removed member is refused, since the cluster went on without
   );
 });
 
+test("the error for a disk that has lost its store says what to do", async () => {
+  const path = folderForTest();
+  const { member, close } = await openLoneMember({ path });
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  await close();
+  const options = { randomBytes, decodeConfiguration, onFatal: failed };
+  const directory = await openDataDirectory(path, options);
+  await directory.log.compact(directory.log.initialState().appliedIndex);
+  await directory.close();
+  rmSync(join(path, "store"), { recursive: true });
+  await expect(Survivor.open(path, failed)).rejects.toThrow(/has lost its store .*: leave this folder out/);
+});
+
 test("a damaged store is refused and stays where it is, because no other member has its data", async () => {
   const path = folderForTest();
   const { member, close } = await openLoneMember({ path });

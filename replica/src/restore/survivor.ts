@@ -46,7 +46,7 @@ export class Survivor {
           : removedIndex !== undefined
             ? "belongs to a member that was removed from its cluster: leave this folder out"
             : directory.start.kind === "needsSnapshot"
-              ? `has lost its store (${directory.start.reason})`
+              ? `has lost its store (${directory.start.reason}): leave this folder out, and restore a backup if no other is left`
               : undefined;
       if (problem !== undefined) throw new FatalError("wrongDirectory", `${dataDir} ${problem}`);
       const applier = new Applier({
