@@ -164,6 +164,8 @@ export function adviceFrom(error: unknown): string | undefined {
         ? undefined
         : `search the logs of the replicas for request ${error.facts.requestId}.`;
     case "configuration-mismatch":
+      // A member that is replaced already can't be replaced by another attempt. The error says what to do instead.
+      if (error.facts.subject === "replaced") return undefined;
       return "this step was not made: check `rstore member list` and try again.";
     default:
       return undefined;

@@ -110,17 +110,27 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       await changeConfiguration(client, { learners: [newcomer] }, changeOptions(context, flags.wait));
       await printListAfterChange(context, client);
     } else {
-      const votersMax = old && countVoters(old.others.filter(({ id }) => id !== newcomer.id)) + 1;
+      const votersMax = old && votersAfterReplacement(old, newcomer);
       await changeVoters(context, client, list, { add: [newcomer], remove, votersMax }, flags.wait);
     }
   });
 }
 
-/** The member that is to be replaced, and the other members at that time. */
-async function oldMember(client: Client, text: string): Promise<{ id: bigint; others: readonly Member[] }> {
+/** The member that is to be replaced, and the other members when the command began. */
+interface OldMember extends Pick<Member, "id" | "kind"> {
+  readonly others: readonly Member[];
+}
+
+async function oldMember(client: Client, text: string): Promise<OldMember> {
   const list = await client.listMembers();
-  const { id } = memberFrom(list, text);
-  return { id, others: list.members.filter((member) => member.id !== id) };
+  const { id, kind } = memberFrom(list, text);
+  return { id, kind, others: list.members.filter((member) => member.id !== id) };
+}
+
+function votersAfterReplacement({ kind, others }: OldMember, newcomer: Newcomer): number {
+  // A joint change already removes an outgoing member. If that change has a successor for it, the others include it.
+  if (kind === "outgoing") return countVoters(others);
+  return countVoters(others.filter(({ id }) => id !== newcomer.id)) + 1;
 }
 
 async function changeVoters(

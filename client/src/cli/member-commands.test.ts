@@ -455,9 +455,18 @@ test.each([
   before(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
   expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
     code: 4,
-    stderr: expect.stringContaining(
-      "another client has replaced the old member, so the new one stays a learner",
-    ),
+    stderr: expect.stringMatching(/has replaced the old member, so the new one stays a learner.*\n$/),
+  });
+  expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
+});
+
+test("a replacement adds no voter if it begins during the joint change that replaces the same member", async () => {
+  members.splice(2, 1, { ...members[2]!, kind: MemberKind.OUTGOING }, voter(5n, "e", "http://e:1"));
+  beforeNewcomerAnswers(() => {
+    members = members.filter(({ name }) => name !== "c");
+  });
+  expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
+    code: 4,
   });
   expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
 });
