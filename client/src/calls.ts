@@ -13,7 +13,7 @@ import { RstoreError } from "./errors.ts";
 import { followSuccessor } from "./follow-successor.ts";
 import { Lane } from "./lane.ts";
 import { Leases } from "./leases.ts";
-import { joinOutages, type OutageListener } from "./outage.ts";
+import { Outages } from "./outage.ts";
 import { PendingOperation } from "./pending-operation.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
@@ -50,8 +50,8 @@ export class Calls {
   readonly endpoints: Endpoints;
   readonly limits: ClientLimits;
   readonly leases: Leases;
-  /** Gets the cause when an outage holds up a stream or a wait, and undefined when one continues. Both repeat. */
-  onOutage: OutageListener | undefined;
+  /** Undefined if nobody listens for outages. */
+  outages: Outages | undefined;
   /** Requests the list of members. */
   readonly #discover: Discover;
   readonly #transportTraits: TransportTraits;
@@ -66,7 +66,7 @@ export class Calls {
   constructor(options: ClientOptions, connect: Connect, discover: Discover, traits: TransportTraits = {}) {
     const urls = endpointUrls(options.endpoints);
     this.limits = checkedLimits(options);
-    if (options.onOutage) this.onOutage = joinOutages(options.onOutage);
+    if (options.onOutage) this.outages = new Outages(options.onOutage);
     this.#discover = discover;
     this.#transportTraits = traits;
     this.#tracing = tracingField(options.tracing);

@@ -37,7 +37,8 @@ export interface ClientOptions {
   readonly tracing?: ClientTracing;
   /**
    * Watches, scans, caches, `lead`, `take` and waits for a lock outlast an outage without an error. This function gets
-   * the cause after some seconds, and again every 30 s. It gets undefined when one of them is served again.
+   * the cause after some seconds, and again every 30 s. It gets undefined when they are served again. An error that the
+   * function throws is an uncaught exception.
    */
   readonly onOutage?: (error: Error | undefined) => void;
 }

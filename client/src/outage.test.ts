@@ -1,17 +1,19 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
 import { type Client, lead, Queue, RstoreError } from "./index.ts";
-import { joinOutages, Outage } from "./outage.ts";
+import { Outages } from "./outage.ts";
+import { resume } from "./resume.ts";
 import { clientOf } from "./testing/client-harness.ts";
 
 const noLeader = new RstoreError("no-leader", "no leader");
 
-test("streams report one outage, its newest cause after 30 s, and its end by any stream", async () => {
+test("streams report one outage, its newest cause after 30 s, and its end when all are served", async () => {
   const [refused, untrusted] = [new Error("refused"), new Error("untrusted")];
   const clock = vi.spyOn(performance, "now");
   onTestFinished(() => clock.mockRestore());
   const listener = vi.fn();
-  const report = joinOutages(listener);
-  const streams = [new Outage(report), new Outage(report)];
+  const outages = new Outages(listener);
+  const streams = [{}, {}];
   for (const [nowMs, cause] of [
     [0, noLeader],
     [4_000, refused],
@@ -19,13 +21,35 @@ test("streams report one outage, its newest cause after 30 s, and its end by any
     [34_000, untrusted],
   ] as const) {
     clock.mockReturnValue(nowMs);
-    for (const stream of streams) stream.failed(cause);
+    for (const stream of streams) outages.streamFailed(stream, cause);
   }
-  const later = new Outage(report);
-  later.end();
-  later.end();
+  for (const stream of streams) outages.served(stream);
+  outages.served();
   await Promise.resolve();
   expect(listener.mock.calls).toEqual([[refused], [untrusted], [undefined]]);
+});
+
+test("a stream that is served does not end the outage of a stuck one, until that one is canceled", async () => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const onOutage = vi.fn();
+  const { calls } = clientOf(["http://localhost:1"], { onOutage, discover: false });
+  const stopping = new AbortController();
+  const stuck = resume(calls, stopping.signal, () => {
+    nowMs += 4_000;
+    throw new AttemptError("unavailable", "refused", { applied: "no" });
+  }).next();
+  const served = resume(calls, undefined, async function* ({ heard }) {
+    for (;;) yield heard();
+  });
+  await expect.poll(() => onOutage).toHaveBeenCalled();
+  await served.next();
+  expect(onOutage).not.toHaveBeenCalledWith(undefined);
+  stopping.abort();
+  await expect(stuck).rejects.toMatchObject({ reason: "canceled" });
+  await served.next();
+  expect(onOutage).toHaveBeenLastCalledWith(undefined);
 });
 
 test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([

@@ -3,38 +3,56 @@ const briefMaxMs = 4_000;
 /** The cause of an outage can change, for example when replicas come back with another certificate. */
 const repeatMs = 30_000;
 
-/** Gets the cause of an outage, or undefined if the store serves the client. */
+/** Gets the cause of an outage, or undefined when the outage is over. */
 export type OutageListener = (cause: Error | undefined) => void;
 
-/** Reports each progress of a stream, and its failures when they have lasted for some seconds. */
-export class Outage {
-  readonly #report: OutageListener;
-  #beganMs: number | undefined;
+/** Joins the reports of all streams and waits of a client: the listener gets a cause at intervals, and the end once. */
+export class Outages {
+  readonly #listener: OutageListener;
+  /** For each stream that has failed since its last progress: the time of the first of these failures. */
+  readonly #failingSinceMs = new Map<object, number>();
+  /** The streams whose failures have lasted for some seconds. */
+  readonly #stuck = new Set<object>();
+  /** When the listener last got a cause. Undefined if there is no outage. */
+  #reportedMs: number | undefined;
 
-  constructor(report: OutageListener) {
-    this.#report = report;
+  constructor(listener: OutageListener) {
+    this.#listener = listener;
   }
 
+  /** A call of a wait has failed after its own retries, and the wait goes on. */
   failed(cause: Error): void {
-    this.#beganMs ??= performance.now();
-    if (performance.now() - this.#beganMs >= briefMaxMs) this.#report(cause);
+    if (this.#reportedMs !== undefined && performance.now() - this.#reportedMs < repeatMs) return;
+    this.#reportedMs = performance.now();
+    this.#report(cause);
   }
 
-  /** Reports even if this stream has not failed, because the stream that reported an outage may have been canceled. */
-  end(): void {
-    this.#beganMs = undefined;
+  /** One attempt of a stream has failed. `stream` is any object that identifies it. */
+  streamFailed(stream: object, cause: Error): void {
+    const sinceMs = this.#failingSinceMs.get(stream) ?? performance.now();
+    this.#failingSinceMs.set(stream, sinceMs);
+    if (performance.now() - sinceMs < briefMaxMs) return;
+    this.#stuck.add(stream);
+    this.failed(cause);
+  }
+
+  /** A stream or a wait has made progress. This ends the outage, unless another stream is still stuck. */
+  served(stream?: object): void {
+    if (stream !== undefined) this.forget(stream);
+    if (this.#reportedMs === undefined || this.#stuck.size > 0) return;
+    this.#reportedMs = undefined;
     this.#report(undefined);
   }
-}
 
-/** Joins the reports of all streams and waits of a client: the listener gets a cause at intervals, and the end once. */
-export function joinOutages(listener: OutageListener): OutageListener {
-  let reportedMs: number | undefined;
-  return (cause) => {
-    if (cause === undefined && reportedMs === undefined) return;
-    if (cause !== undefined && reportedMs !== undefined && performance.now() - reportedMs < repeatMs) return;
-    reportedMs = cause === undefined ? undefined : performance.now();
+  /** To be called when a stream ends. A canceled stream must not keep the outage from ending. */
+  forget(stream: object): void {
+    this.#failingSinceMs.delete(stream);
+    this.#stuck.delete(stream);
+  }
+
+  #report(cause: Error | undefined): void {
+    const listener = this.#listener;
     // An error of the listener must not count as a failure of the stream that has reported.
     queueMicrotask(() => listener(cause));
-  };
+  }
 }

@@ -2,7 +2,6 @@ import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { type Reason, RstoreError } from "./errors.ts";
-import { Outage } from "./outage.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
@@ -40,54 +39,59 @@ export async function* resume<T>(
   const { endpoints, closed } = calls;
   const given = signal === undefined ? closed : AbortSignal.any([signal, closed]);
   let failures = 0;
-  const outage = new Outage((error) => calls.onOutage?.(error));
+  // Identifies this stream among those of the client.
+  const stream = {};
   let refusals = 0;
   let hasBegun = false;
-  for (;;) {
-    if (given.aborted) throw canceled(given);
-    const beganMs = performance.now();
-    // After a failure all members get their turn, because the preferred ones may be the ones that fail now.
-    const endpoint = failures === 0 ? endpoints.forStream(beganMs) : endpoints.any(beganMs);
-    // If no member has a leader, the stream waits at one of them instead of asking them all the time.
-    const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
-    // Ends the request when the stream is left, whatever it is waiting for.
-    const left = new AbortController();
-    let isLagging: boolean;
-    try {
-      const accepted = (): void => {
-        failures = 0;
-        hasBegun = true;
-        endpoints.succeeded(endpoint);
-        calls.heard();
-      };
-      const heard = (): void => {
-        accepted();
-        outage.end();
-      };
-      yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard, accepted });
-      return;
-    } catch (thrown) {
+  try {
+    for (;;) {
       if (given.aborted) throw canceled(given);
-      if (thrown instanceof RstoreError) throw thrown;
-      failures++;
-      const error = attemptErrorFrom(thrown);
-      const hasWaited = performance.now() - beganMs > refusalMaxMs;
-      if (hasWaited) refusals = 0;
-      else if (error.reason === "no-leader" || error.reason === "deadline-exceeded") refusals++;
-      // Another replica may be newer.
-      const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
-      // A stream that has already started waits for a free place. A new stream fails with the limit.
-      const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
-      if (isFull || !(passes(error) || isOld)) throw finalError(error);
-      outage.failed(finalError(error));
-      endpoints.failed(endpoint, performance.now());
-      if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
-      isLagging = lagging.has(error.reason);
-    } finally {
-      left.abort();
+      const beganMs = performance.now();
+      // After a failure all members get their turn, because the preferred ones may be the ones that fail now.
+      const endpoint = failures === 0 ? endpoints.forStream(beganMs) : endpoints.any(beganMs);
+      // If no member has a leader, the stream waits at one of them instead of asking them all the time.
+      const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
+      // Ends the request when the stream is left, whatever it is waiting for.
+      const left = new AbortController();
+      let isLagging: boolean;
+      try {
+        const accepted = (): void => {
+          failures = 0;
+          hasBegun = true;
+          endpoints.succeeded(endpoint);
+          calls.heard();
+        };
+        const heard = (): void => {
+          accepted();
+          calls.outages?.served(stream);
+        };
+        yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard, accepted });
+        return;
+      } catch (thrown) {
+        if (given.aborted) throw canceled(given);
+        if (thrown instanceof RstoreError) throw thrown;
+        failures++;
+        const error = attemptErrorFrom(thrown);
+        const hasWaited = performance.now() - beganMs > refusalMaxMs;
+        if (hasWaited) refusals = 0;
+        else if (error.reason === "no-leader" || error.reason === "deadline-exceeded") refusals++;
+        // Another replica may be newer.
+        const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
+        // A stream that has already started waits for a free place. A new stream fails with the limit.
+        const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
+        if (isFull || !(passes(error) || isOld)) throw finalError(error);
+        calls.outages?.streamFailed(stream, finalError(error));
+        endpoints.failed(endpoint, performance.now());
+        if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
+        isLagging = lagging.has(error.reason);
+      } finally {
+        left.abort();
+      }
+      if (isLagging) await calls.discoverIfAlone(given);
+      await pause(backoffMs(Math.min(failures, attemptsUsualMax), Math.random()), given);
     }
-    if (isLagging) await calls.discoverIfAlone(given);
-    await pause(backoffMs(Math.min(failures, attemptsUsualMax), Math.random()), given);
+  } finally {
+    calls.outages?.forget(stream);
   }
 }
 

@@ -58,7 +58,7 @@ export async function lead<T>(
       // An error that the task throws after it lost its leadership is ignored.
       const isOutage = !hasLed && error instanceof RstoreError && passes(error);
       if (!isDeposed && !isOutage) throw error;
-      if (isOutage) store.calls.onOutage?.(error);
+      if (isOutage) store.calls.outages?.failed(error);
       await pause(standAgainMs, signal);
     }
   }

@@ -133,12 +133,12 @@ export async function takeTurn<T>(
     if (waitMs === 0) giveUp();
     late.signal.throwIfAborted();
     isWaiting = true;
-    store.calls.onOutage?.(undefined);
+    store.calls.outages?.served();
   };
   const run = (turn: Turn): Promise<T> | T => {
     isWaiting = false;
     hasRun = true;
-    store.calls.onOutage?.(undefined);
+    store.calls.outages?.served();
     clearTimeout(timer);
     return task(turn);
   };
@@ -150,7 +150,7 @@ export async function takeTurn<T>(
       } catch (error) {
         // A waiting client retries during an outage, because the holder may be gone when the store is back.
         if (!(isWaiting && error instanceof RstoreError && passes(error))) throw error;
-        store.calls.onOutage?.(error);
+        store.calls.outages?.failed(error);
         await pause(waitAgainMs, either);
       }
     }

@@ -106,7 +106,7 @@ export class Queue {
       let hasJob = false;
       const run = (job: Job) => {
         hasJob = true;
-        this.#store.calls.onOutage?.(undefined);
+        this.#store.calls.outages?.served();
         return task(job);
       };
       try {
@@ -116,7 +116,7 @@ export class Queue {
         const isOutage =
           error instanceof RstoreError && (passes(error) || error.reason === "lease-not-found");
         if (hasJob || !isOutage || options.signal?.aborted === true) throw error;
-        if (passes(error)) this.#store.calls.onOutage?.(error);
+        if (passes(error)) this.#store.calls.outages?.failed(error);
         await pause(takeAgainMs, options.signal);
       }
     }

@@ -71,7 +71,7 @@ class Holder {
     const { what, name, value, ttlMs, waitMs } = this.#options;
     const { signal } = this.#ending;
     const task = (turn: Turn) => this.#use(client, turn);
-    client.calls.onOutage = outageReporter(this.#context);
+    client.calls.outages = outageReporter(this.#context);
     const options = { ttlMs, signal, ...(waitMs !== undefined && { waitMs }) };
     try {
       return await takeTurn(client, { name, value }, task, options);

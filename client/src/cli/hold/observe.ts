@@ -15,7 +15,7 @@ export async function observe(context: CommandContext, name: string): Promise<vo
     await context.withClient(
       async (client) => {
         await client.listMembers({ consistency: "serializable", signal: ending.signal });
-        client.calls.onOutage = outageReporter(context);
+        client.calls.outages = outageReporter(context);
         for await (const leader of leaders(client, name, { signal: ending.signal })) {
           const isJson = context.options.output === "json";
           await sink.write(`${isJson ? json({ name, leader: leader ?? null }) : (leader ?? "(nobody)")}\n`);

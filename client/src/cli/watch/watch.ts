@@ -34,7 +34,7 @@ export async function watch(context: CommandContext, options: WatchCommandOption
         // A watch waits for an unreachable cluster. At the start, wrong endpoints are more likely, so this call fails
         // early.
         await client.listMembers({ consistency: "serializable", signal: ending.signal });
-        client.calls.onOutage = outageReporter(context);
+        client.calls.outages = outageReporter(context);
         const given = { signal: ending.signal, current, previous };
         const events = client.watch(options.target, {
           ...given,
