@@ -43,6 +43,7 @@ import { type Serving, serveConsole } from "./serve-console.ts";
 import { layoutOf } from "./storage/layout.ts";
 import { openDataDirectory } from "./storage/open-data-directory.ts";
 import { withPatience } from "./storage/patient-files.ts";
+import { isOfLog } from "./storage/segments/segment-maker.ts";
 import { DirectoryWatch } from "./storage/system/directory-watch.ts";
 import { systemMachine } from "./storage/system/system-machine.ts";
 import type { DataDirectory } from "./storage/types.ts";
@@ -86,7 +87,7 @@ export async function startReplica(
   const tls = await openTls(config, log);
   const probes = await startProbes(config, metrics, log, tls);
   const opened = await openDirectory(config, log, metrics, failed);
-  const place = await DirectoryWatch.start(layoutOf(config.dataDir));
+  const place = await DirectoryWatch.start({ ...layoutOf(config.dataDir), isOfLog });
   const tracing = await startTracing({ ...config, version, log });
   const peerLimits = limitsFromSettings(config);
   const dial = dialPeers(tls.peers, clock, log);

@@ -3,10 +3,9 @@ import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import type { Layout } from "./layout.ts";
 import type { FileSystem } from "./machine.types.ts";
-import { parseSegmentName, unfinishedName } from "./segments/segment-maker.ts";
+import { isOfLog } from "./segments/segment-maker.ts";
 
 const isSnapshotId = (name: string): boolean => /^[0-9a-f]{16}$/.test(name);
-const isOfLog = (name: string): boolean => name === unfinishedName || parseSegmentName(name) !== undefined;
 const isOfIncoming = (name: string): boolean => /^(data\.mdb|description\.json)/.test(name);
 
 /** The first path that no replica has created in the folders that a replica deletes. Other programs use the same names. */

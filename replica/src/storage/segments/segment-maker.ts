@@ -44,6 +44,11 @@ export function parseSegmentName(name: string): Pick<Segment, "number" | "salt">
   return { number: Number.parseInt(number, 16), salt: Buffer.from(salt, "hex") };
 }
 
+/** Whether the log gives this name to one of its files. */
+export function isOfLog(name: string): boolean {
+  return name === unfinishedName || parseSegmentName(name) !== undefined;
+}
+
 /**
  * Prepares the next segment before it is needed: its blocks are written and its name is flushed. A file that the log no
  * longer needs is reused under another name and salt.

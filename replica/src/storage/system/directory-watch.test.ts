@@ -3,15 +3,16 @@ import { access, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type Layout, layoutOf } from "../layout.ts";
+import { isOfLog } from "../segments/segment-maker.ts";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
-import { DirectoryWatch } from "./directory-watch.ts";
+import { DirectoryWatch, type WatchedDirectory } from "./directory-watch.ts";
 import { systemFiles } from "./system-files.ts";
 
 // Tests may run as root, whom no permission stops.
 vi.mock("node:fs/promises", { spy: true });
 
-function filledLayout(folder: string): Layout {
-  const layout = layoutOf(folder);
+function filledLayout(folder: string): WatchedDirectory {
+  const layout = { ...layoutOf(folder), isOfLog };
   for (const path of [layout.log, layout.store]) mkdirSync(path);
   for (const path of [layout.lock, layout.storeFile]) writeFileSync(path, "");
   return layout;

@@ -3,10 +3,14 @@ import { access, constants, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Layout } from "../layout.ts";
-import { parseSegmentName } from "../segments/segment-maker.ts";
 import { openLogInodes, unlessMissing } from "./system-files.ts";
 
 const CHECK_EVERY_MS = 5000;
+
+export interface WatchedDirectory extends Layout {
+  /** Whether a name in `log` is that of a file of the log. */
+  readonly isOfLog: (name: string) => boolean;
+}
 
 /**
  * Notices that a data directory was deleted, unmounted or replaced while it was in use, or that a file of its log or
@@ -15,7 +19,7 @@ const CHECK_EVERY_MS = 5000;
  * Also notices a change of its owner or permissions, which the open files hide in the same way.
  */
 export class DirectoryWatch {
-  readonly #layout: Layout;
+  readonly #layout: WatchedDirectory;
   readonly #opened: BigIntStats;
   readonly #timer: NodeJS.Timeout;
   /** A process with Linux capabilities can open paths that `access` denies. Such paths are never reported. */
@@ -26,7 +30,12 @@ export class DirectoryWatch {
   #wasStoreMissing = false;
   #isChecking = false;
 
-  private constructor(layout: Layout, opened: BigIntStats, denied: readonly string[], everyMs: number) {
+  private constructor(
+    layout: WatchedDirectory,
+    opened: BigIntStats,
+    denied: readonly string[],
+    everyMs: number,
+  ) {
     this.#layout = layout;
     this.#opened = opened;
     this.#deniedAtStart = denied;
@@ -34,7 +43,7 @@ export class DirectoryWatch {
   }
 
   /** The directory must be open. */
-  static async start(layout: Layout, everyMs = CHECK_EVERY_MS): Promise<DirectoryWatch> {
+  static async start(layout: WatchedDirectory, everyMs = CHECK_EVERY_MS): Promise<DirectoryWatch> {
     return new DirectoryWatch(layout, await statLock(layout), await deniedPaths(layout), everyMs);
   }
 
@@ -82,7 +91,7 @@ export class DirectoryWatch {
     const { dev, ino } = await statLock(this.#layout);
     if (dev !== this.#opened.dev || ino !== this.#opened.ino) return directory;
     // One listing can miss a file that the log is renaming for reuse, but the next one finds it.
-    const [first, second] = [await missingSegments(log), await missingSegments(log)];
+    const [first, second] = [await missingSegments(this.#layout), await missingSegments(this.#layout)];
     if (first.some((inode) => second.includes(inode))) return `a file in ${log}`;
     // During a reset the store is missing for a moment, so only two checks in a row count.
     const wasMissing = this.#wasStoreMissing;
@@ -92,9 +101,9 @@ export class DirectoryWatch {
 }
 
 /** The inodes of the open files of the log that the next start would not find. */
-async function missingSegments(log: string): Promise<bigint[]> {
+async function missingSegments({ log, isOfLog }: WatchedDirectory): Promise<bigint[]> {
   const open = await openLogInodes(log);
-  const names = (await unlessMissing(readdir(log)))?.filter(parseSegmentName) ?? [];
+  const names = (await unlessMissing(readdir(log)))?.filter(isOfLog) ?? [];
   const found = await Promise.all(
     names.map((name) => unlessMissing(stat(join(log, name), { bigint: true }))),
   );
