@@ -67,17 +67,18 @@ function addStatus(program: Command, io: CliIo): void {
         if (error !== undefined) context.progress(`${endpoint}: ${error.message}`);
         for (const problem of result?.problems ?? []) context.progress(`${endpoint}: ${problem}`);
       }
-      const split = splitText(all.map(({ result }) => result));
+      const statuses = all.map(({ result }) => result);
+      const split = splitText(statuses);
       if (split !== undefined) context.progress(split);
-      if (all.every(({ result }) => result === undefined)) throw noneReached(context, endpoints);
-      if (all.every(({ result }) => isBlank(result))) {
+      if (statuses.every((one) => one === undefined)) throw noneReached(context, endpoints);
+      if (statuses.every(isBlank)) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
         context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
         context.progress(
           "if the cluster exists already, don't: the new one would have no data. Give --endpoints of its other members, and see docs/guide/standalone.md#a-lost-or-damaged-disk",
         );
-      } else if (isMajorityMissing(all.map(({ result }) => result))) {
-        context.progress(missingMajorityText(all.map(({ result }) => result)));
+      } else if (isMajorityMissing(statuses)) {
+        context.progress(missingMajorityText(statuses));
       }
     });
 }
