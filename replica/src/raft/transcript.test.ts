@@ -20,10 +20,19 @@ for (const name of globSync("*.txt", { cwd: folder }).sort()) {
   });
 }
 
+// An update replaces all that follows `----` in a block. If it missed the end of a block, it would delete commands.
+test.each(["\r\n", " \n"])("an update keeps all commands of a file whose lines end with %j", (end) => {
+  const golden = readFileSync(join(folder, "election.txt"), "utf8");
+  expect(replay(golden.replaceAll("\n", end))).toBe(golden);
+});
+
 /** Blocks are separated by an empty line. */
 function replay(golden: string): string {
   const script = new TranscriptScript();
-  const blocks = golden.trimEnd().split(/\n\n+/);
+  const blocks = golden
+    .replace(/[ \t\r]+$/gm, "")
+    .trimEnd()
+    .split(/\n\n+/);
   return `${blocks.map((block) => replayBlock(script, block)).join("\n\n")}\n`;
 }
 
