@@ -1,4 +1,4 @@
-/** Outlasts most elections. */
+/** Failures that end within this time are no outage. Most elections are shorter. */
 const briefMaxMs = 4_000;
 /** The cause of an outage can change, for example when replicas come back with another certificate. */
 const repeatMs = 30_000;

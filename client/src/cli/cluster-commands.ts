@@ -97,7 +97,7 @@ function isMajorityMissing(all: readonly (ReplicaStatus | undefined)[]): boolean
   return voters.length * 2 <= all.length && members.every((one) => one?.header.leaderId === 0n);
 }
 
-/** Members that fetch their stores have no vote meanwhile, and complete the majority by themselves. */
+/** A member does not vote while it fetches its lost store. If such members would make a majority, waiting is enough. */
 function missingMajorityText(all: readonly (ReplicaStatus | undefined)[]): string {
   const votersOrFetching = all.filter((one) => one !== undefined && !isBlank(one) && one.role !== "learner");
   return votersOrFetching.length * 2 > all.length

@@ -122,19 +122,8 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("Rolling", message)] };
   }
   if (isLastDue) return {};
-  // A member that has lost its files does not come back, and may end at any time. Replacing it needs a majority.
-  const withoutFiles = orderedSlots(view).filter(
-    (slot) => hasLostDirectory(slot) && view.voterAt(slot.index),
-  );
-  if (withoutFiles.length > 0 && view.voters.length - withoutFiles.length < majority(view.voters.length)) {
-    const slots = describeSlots(
-      view,
-      withoutFiles.map(({ index }) => index),
-    );
-    const awaited = view.voters.length > 2 ? "a majority has its files" : "the store has three members";
-    const message = `the rolling change waits until ${awaited}, because a restart would lose the data of ${slots}`;
-    return { findings: [progress("RollingWaits", message)] };
-  }
+  const waitForFiles = describeWaitForFiles(view);
+  if (waitForFiles !== undefined) return { findings: [progress("RollingWaits", waitForFiles)] };
   const mending = weak.length > 0 ? proposeMending(goal, weak) : undefined;
   if (mending !== undefined) {
     const message = `processes of members that are not ready or lag behind are being replaced first: ${describeSlots(view, weak)}`;
@@ -156,6 +145,20 @@ export function planRollingChange(goal: Goal): Outcome {
   }
   const message = `processes are being replaced one at a time; left: slots ${due.join(", ") || "none"}`;
   return { steps, proposal, findings: [progress("Rolling", message)] };
+}
+
+/**
+ * Why the change must wait for members that have lost their files: they don't come back after a restart. Undefined if
+ * the other voters are a majority, which can replace them.
+ */
+function describeWaitForFiles(view: View): string | undefined {
+  const size = view.voters.length;
+  const slots = orderedSlots(view)
+    .filter((slot) => hasLostDirectory(slot) && view.voterAt(slot.index) !== undefined)
+    .map(({ index }) => index);
+  if (slots.length === 0 || size - slots.length >= majority(size)) return undefined;
+  const awaited = size > 2 ? "a majority has its files" : "the store has three members";
+  return `the rolling change waits until ${awaited}, because a restart would lose the data of ${describeSlots(view, slots)}`;
 }
 
 function describeAwaited(view: View, weak: readonly number[]): string {

@@ -44,7 +44,7 @@ export function parseSegmentName(name: string): Pick<Segment, "number" | "salt">
   return { number: Number.parseInt(number, 16), salt: Buffer.from(salt, "hex") };
 }
 
-/** Whether the log gives this name to one of its files. */
+/** Whether the name is that of a segment, finished or not. */
 export function isOfLog(name: string): boolean {
   return name === unfinishedName || parseSegmentName(name) !== undefined;
 }
