@@ -25,6 +25,16 @@ function resultOf(plan: Plan, property?: string): RunResult {
   };
 }
 
+/** Stops the clock for this test. Each run of the returned function advances it by a minute. */
+function minutePerRun(): RunPlan {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  return (plan) => {
+    vi.advanceTimersByTime(60_000);
+    return resultOf(plan);
+  };
+}
+
 interface Fake {
   readonly runPlan?: RunPlan;
   readonly regressions?: readonly string[];
@@ -187,11 +197,10 @@ test("--require-coverage fails if an event never occurred in many runs, and prin
 });
 
 test("fresh seeds begin at a random number, which is printed, and end after the given time", async () => {
-  const { code, out, seeds } = await sim("--fresh --minutes 0.0005 --workers 1");
+  const { code, out, seeds } = await sim("--fresh --minutes 3 --workers 1", { runPlan: minutePerRun() });
   expect(code).toBe(0);
   expect(out).toContain("fresh seeds from 900000 on");
-  expect(seeds[0]).toBe(900_000);
-  expect(seeds).toEqual(seeds.map((_, i) => 900_000 + i));
+  expect(seeds).toEqual([900_000, 900_001, 900_002]);
 });
 
 test("fresh seeds from a commit are always the same, and differ between commits", async () => {
@@ -264,12 +273,7 @@ test("says how many of the requested runs were left out when the time is up", as
   const path = pathOfKeptPlan();
   writeFileSync(path, formatPlan(drawPlan(1)));
   const regressions = [path, path];
-  vi.useFakeTimers({ toFake: ["performance"] });
-  onTestFinished(() => void vi.useRealTimers());
-  const runPlan: RunPlan = (plan) => {
-    vi.advanceTimersByTime(60_000);
-    return resultOf(plan);
-  };
+  const runPlan = minutePerRun();
   const outOf = async (args: string) => (await sim(`${args} --workers 1`, { runPlan, regressions })).out;
   expect(await outOf("--ci --minutes 1")).toContain(
     "TIME IS UP: 1 of 2 saved plans and 60 of 60 seeds were not run",
