@@ -1,6 +1,5 @@
 import type { Message } from "@rstore/replica/internal/raft/types";
 import type { ConnectionReports, DialledConnection } from "@rstore/replica/internal/transport/network.types";
-import type { PeerTransport } from "@rstore/replica/internal/transport/types";
 import type { Life } from "../cluster/types.ts";
 import type { World } from "../world/world.ts";
 import { countLost } from "./count-lost.ts";
@@ -66,12 +65,12 @@ class Network implements SimNetwork {
       isUp: (place) => this.#listener(place) !== undefined,
       replay: (link, arrival) => {
         const listener = this.#listener(link.to);
-        listener?.life.enter(() => listener.replay(arrival));
+        listener?.life.enter(() => void listener.replay(arrival));
       },
     };
   }
 
-  createTransport(parts: TransportParts): PeerTransport {
+  createTransport(parts: TransportParts): SimTransport {
     const { slot } = parts;
     const transport = new SimTransport(this.#parts, parts, {
       called: () => this.onCall?.(slot),

@@ -95,6 +95,19 @@ describe("a process that has ended", () => {
     });
   });
 
+  test("leaves no rejected promise if it ends while it checks the sender of a late message", async () => {
+    const bench = new NetworkBench();
+    const [one, two] = [bench.start(1), bench.start(2)];
+    // Like a replica whose store fails a read.
+    two.handler.refuse = () => {
+      bench.end(2);
+      throw new Error("the store is damaged");
+    };
+    const late = { hello: one.handler.hello(2n), message: heartbeat(1n, 2n, 1n), delivered: () => {} };
+    await expect(two.transport.replay(late)).resolves.toBeUndefined();
+    expect(two.life.isOver).toBe(true);
+  });
+
   test("may be replaced by another member at its address, which refuses its messages (A14)", async () => {
     await fromEventLoop(() => {
       for (const throughCodecs of [false, true]) {

@@ -123,12 +123,16 @@ export class SimTransport implements PeerTransport {
   }
 
   /** A message of an old connection. It must pass the same checks as a message of a new one. */
-  replay({ hello, message, delivered }: Replay): void {
-    void judge(this.#inbound, hello).then((refusal) => {
-      if (refusal !== undefined || this.life.isOver) return;
-      delivered();
-      this.#inbound.handler.receive([message], hello);
-    });
+  async replay({ hello, message, delivered }: Replay): Promise<void> {
+    try {
+      if ((await judge(this.#inbound, hello)) !== undefined) return;
+    } catch (error) {
+      // The checks read the store, and a failed read ends the process. Any other error is a bug.
+      if (!this.life.isOver) throw error;
+    }
+    if (this.life.isOver) return;
+    delivered();
+    this.#inbound.handler.receive([message], hello);
   }
 
   #serve(channel: SimChannel, timeoutMs: number | undefined): ChannelReader<unknown> {
