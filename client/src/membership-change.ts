@@ -177,7 +177,7 @@ function overtakenError({ configurationIndex: index }: MemberList): RstoreError 
 
 function replacedError({ configurationIndex: index }: MemberList): RstoreError {
   const message =
-    "another client has replaced the old member, so the new one stays a learner: remove it with `rstore member remove NAME`, or make it one more voter with `rstore member promote NAME`";
+    "another client has replaced or removed the old member, so the new one stays a learner: remove it with `rstore member remove NAME`, or make it one more voter with `rstore member promote NAME`";
   return new RstoreError("configuration-mismatch", message, { facts: { index, subject: "replaced" } });
 }
 

@@ -455,7 +455,9 @@ test.each([
   before(() => members.splice(2, 1, voter(5n, "e", "http://e:1")));
   expect(await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).toMatchObject({
     code: 4,
-    stderr: expect.stringMatching(/has replaced the old member, so the new one stays a learner.*\n$/),
+    stderr: expect.stringMatching(
+      /has replaced or removed the old member, so the new one stays a learner.*\n$/,
+    ),
   });
   expect(shapes()).toEqual([["a:voter", "b:voter", "e:voter", "d:learner"]]);
 });
