@@ -20,7 +20,8 @@ for (const name of globSync("*.txt", { cwd: folder }).sort()) {
   });
 }
 
-// An update replaces all that follows `----` in a block. If it missed the end of a block, it would delete commands.
+// An update rewrites the output of each command, from `----` to the next empty line. If it did not recognize that line,
+// it would overwrite the commands after it.
 test.each(["\r\n", " \n"])("an update keeps all commands of a file whose lines end with %j", (end) => {
   const golden = readFileSync(join(folder, "election.txt"), "utf8");
   expect(replay(golden.replaceAll("\n", end))).toBe(golden);

@@ -58,7 +58,8 @@ export class StoreRecovery {
 
   /** Why the replica does not serve. */
   get problem(): string {
-    // Members that the log's base does not name are known only when they call. After a restore it names none.
+    // Addresses come from the configuration at the start of the log, and from peers that have called. After a restore,
+    // that configuration names no peer.
     if (this.#addresses.length === 0) {
       return "the store was lost, and no peer is known to fetch it from: if this is the only member, restore a backup";
     }

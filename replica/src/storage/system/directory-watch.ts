@@ -90,9 +90,10 @@ export class DirectoryWatch {
     const { directory, log, storeFile } = this.#layout;
     const { dev, ino } = await statLock(this.#layout);
     if (dev !== this.#opened.dev || ino !== this.#opened.ino) return directory;
+    const missing = await missingSegments(this.#layout);
     // One listing can miss a file that the log is renaming for reuse, but the next one finds it.
-    const [first, second] = [await missingSegments(this.#layout), await missingSegments(this.#layout)];
-    if (first.some((inode) => second.includes(inode))) return `a file in ${log}`;
+    const missingAgain = missing.length === 0 ? [] : await missingSegments(this.#layout);
+    if (missingAgain.some((inode) => missing.includes(inode))) return `a file in ${log}`;
     // During a reset the store is missing for a moment, so only two checks in a row count.
     const wasMissing = this.#wasStoreMissing;
     this.#wasStoreMissing = (await unlessMissing(stat(storeFile))) === undefined;
