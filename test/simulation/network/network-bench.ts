@@ -1,13 +1,13 @@
 import type { MemberId, Message } from "@rstore/replica/internal/raft/types";
 import type { PeerLimits } from "@rstore/replica/internal/transport/limits";
 import { RecordingHandler } from "@rstore/replica/internal/transport/transport-harness";
+import type { PeerTransport } from "@rstore/replica/internal/transport/types";
 import { ProcessClock } from "../cluster/process-clock.ts";
 import { ProcessLife } from "../cluster/process-life.ts";
 import { Coverage } from "../world/coverage.ts";
 import { drainMicrotasks } from "../world/microtasks.ts";
 import { World } from "../world/world.ts";
 import { createSimNetwork, type SimNetworkOptions } from "./sim-network.ts";
-import type { SimTransport } from "./sim-transport.ts";
 import type { LinkWeather, SimNetwork } from "./types.ts";
 
 export const fairWeather: LinkWeather = {
@@ -26,7 +26,7 @@ export interface BenchMember {
   readonly life: ProcessLife;
   readonly clock: ProcessClock;
   readonly handler: RecordingHandler;
-  readonly transport: SimTransport;
+  readonly transport: PeerTransport;
 }
 
 interface BenchOptions extends Partial<Pick<SimNetworkOptions, "throughCodecs" | "socketBufferBytes">> {

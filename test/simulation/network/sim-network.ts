@@ -1,5 +1,6 @@
 import type { Message } from "@rstore/replica/internal/raft/types";
 import type { ConnectionReports, DialledConnection } from "@rstore/replica/internal/transport/network.types";
+import type { PeerTransport } from "@rstore/replica/internal/transport/types";
 import type { Life } from "../cluster/types.ts";
 import type { World } from "../world/world.ts";
 import { countLost } from "./count-lost.ts";
@@ -70,7 +71,7 @@ class Network implements SimNetwork {
     };
   }
 
-  createTransport(parts: TransportParts): SimTransport {
+  createTransport(parts: TransportParts): PeerTransport {
     const { slot } = parts;
     const transport = new SimTransport(this.#parts, parts, {
       called: () => this.onCall?.(slot),

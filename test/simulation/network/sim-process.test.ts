@@ -2,6 +2,7 @@ import { heartbeat } from "@rstore/replica/internal/transport/transport-harness"
 import { describe, expect, test } from "vitest";
 import { fromEventLoop } from "../world/microtasks.ts";
 import { type BenchMember, commitsOf, NetworkBench, upTo } from "./network-bench.ts";
+import type { SimTransport } from "./sim-transport.ts";
 
 /** For many seeds, the time until member one is informed of the end of member two. */
 function heardAfterMs(ended: (bench: NetworkBench, one: BenchMember) => void): number[] {
@@ -104,7 +105,7 @@ describe("a process that has ended", () => {
       throw new Error("the store is damaged");
     };
     const late = { hello: one.handler.hello(2n), message: heartbeat(1n, 2n, 1n), delivered: () => {} };
-    await expect(two.transport.replay(late)).resolves.toBeUndefined();
+    await expect((two.transport as SimTransport).replay(late)).resolves.toBeUndefined();
     expect(two.life.isOver).toBe(true);
   });
 
