@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
@@ -57,6 +58,27 @@ it("the lock table is beside the data if the folder in memory does not exist", (
     join(folder, "missing"),
   );
   expect(seen).toBe(true);
+});
+
+/** Runs a command on a new file system in `folder` that creates symbolic links but does not follow them. */
+function withoutLinks(...command: string[]) {
+  const script = 'mount -t tmpfs -o nosymfollow,size=1m tmpfs "$0" && exec "$@"';
+  return spawnSync("unshare", ["--mount", "sh", "-c", script, folder, ...command], { encoding: "utf8" });
+}
+
+it("the lock table is beside the data if the file system does not follow links", ({ skip }) => {
+  skip(announced(withoutLinks("true").status !== 0 && "a mount with nosymfollow needs root and Linux 5.10"));
+  const program = `
+    const { LmdbEngine } = await import(${JSON.stringify(new URL("./lmdb-engine.ts", import.meta.url))});
+    await new LmdbEngine(process.argv[1], ["a"]).close();`;
+  const result = withoutLinks(
+    process.execPath,
+    "--input-type=module",
+    "-e",
+    program,
+    join(folder, "data.mdb"),
+  );
+  expect(result).toMatchObject({ status: 0, signal: null });
 });
 
 it("LMDB is not called if the lock table can't be created, because it would crash", () => {

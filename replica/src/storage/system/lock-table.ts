@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** On Linux, files here are in memory, also in containers. */
@@ -10,7 +10,8 @@ const TABLE_BYTES = 16_384;
  * Opens an environment with LMDB's lock table in memory. LMDB writes the table through a mapping, even for reads. On
  * the data's own disk, a frozen disk would block the event loop (B12), and with it the probes, the transfer of
  * leadership and the deadline of writes. The directory's lock ensures that no other process opens the environment, so
- * the table needs no lasting name. If the folder is missing or full, the table is stored beside the data.
+ * the table needs no lasting name. If the folder is missing or full, or links don't work, the table is stored beside
+ * the data.
  */
 export function withLockTableInMemory<T>(file: string, open: () => T, memory = MEMORY): T {
   const link = `${file}-lock`;
@@ -38,8 +39,11 @@ function linkTable(link: string, memory: string): string | undefined {
     // process (SIGBUS).
     writeFileSync(table, Buffer.alloc(TABLE_BYTES));
     symlinkSync(table, link);
+    // sshfs and mounts with `nosymfollow` create the link, but don't follow it.
+    closeSync(openSync(link, "r+"));
     return folder;
   } catch {
+    rmSync(link, { force: true });
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
     return undefined;
   }
