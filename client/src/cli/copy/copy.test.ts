@@ -285,6 +285,41 @@ describe("an import", () => {
     });
   });
 
+  test("from a pipe names the revision of the export, whose lines --from-line counts", async () => {
+    await fill(from);
+    const stdin = `${(await rstore(from, ["export"])).stdout.split("\n").slice(0, 3).join("\n")}\n{"key`;
+    const { revision } = JSON.parse(stdin.split("\n")[0]!).export;
+    expect((await rstore(to, ["import"], { stdin })).stderr).toContain(
+      `--from-line 4 and the same input. A new export needs --revision ${revision}, or keys may be skipped\n`,
+    );
+    expect((await rstore(to, ["import"], { stdin: `${lines[0]}\n{"key` })).stderr).toContain(
+      "--from-line 2 and the same input. If the input may have changed, import all of it again\n",
+    );
+    const file = join(folder, "keys");
+    writeFileSync(file, stdin);
+    expect((await rstore(to, ["import", file])).stderr).toMatch(/--from-line 4\n$/);
+  });
+
+  test("of several exports fails if one is incomplete, unless the same export follows in full", async () => {
+    await fill(from);
+    const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
+    const text = (await rstore(from, ["export", "--prefix", "text"])).stdout;
+    const cut = `${users.split("\n").slice(0, 2).join("\n")}\n`;
+    expect(await rstore(to, ["import"], { stdin: cut + text })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("is incomplete"),
+    });
+    expect(await rstore(to, ["import"], { stdin: cut + text + users })).toMatchObject({ code: 0 });
+  });
+
+  test.each(["null", "0", '"0"', '"0000000000000000"', '""'])(
+    "takes the lease %s for none",
+    async (lease) => {
+      await rstore(to, ["import"], { stdin: `{"key":"a","value":"1","lease":${lease}}` });
+      expect(await keysOf(to)).toEqual({ a: "1" });
+    },
+  );
+
   test("prints the line that the store refused", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "k7"

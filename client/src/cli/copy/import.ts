@@ -8,7 +8,7 @@ import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
-import { endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
+import { type ExportHead, endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
 import { openSource, type Source } from "./open-source.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
@@ -36,6 +36,29 @@ interface Counts {
   leased: number;
 }
 
+/** Notes the exports in the input, which may be several files joined by `cat`. */
+class Exports {
+  /** The first line of the export that was read last. */
+  head: ExportHead | undefined;
+  readonly #unfinished = new Set<string>();
+  #current = "";
+
+  begin(head: ExportHead): void {
+    this.head = head;
+    // A repeated export of the same keys makes up for an interrupted one.
+    this.#current = `${head.clusterId} ${Buffer.from(head.prefix).toString("hex")}`;
+    this.#unfinished.add(this.#current);
+  }
+
+  end(): void {
+    this.#unfinished.delete(this.#current);
+  }
+
+  get areWhole(): boolean {
+    return this.#unfinished.size === 0;
+  }
+}
+
 /** Puts the keys of an export into the store, many at once. If it fails, it reports the last line that was imported. */
 export async function importKeys(context: CommandContext, options: ImportOptions): Promise<void> {
   const { file, dryRun } = options;
@@ -46,6 +69,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
+  const exports = new Exports();
   // `readInto` may not listen for errors yet, and an error without a listener would end the process.
   const stopReading = (): void => void source.stream.on("error", () => {}).destroy(new Error("stopped"));
   let endedBy: NodeJS.Signals | undefined;
@@ -62,7 +86,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     ["SIGINT", "SIGTERM", "SIGHUP"],
   );
   const firstPut = Promise.withResolvers<void>();
-  const run = async (client: Client | undefined): Promise<boolean> => {
+  const run = async (client: Client | undefined): Promise<void> => {
     const window = new PutWindow((item) => {
       firstPut.resolve();
       const done = put(client, item, options, counts, context);
@@ -71,22 +95,20 @@ export async function importKeys(context: CommandContext, options: ImportOptions
       return done;
     });
     try {
-      const isWhole = await readInto(window, source, name, { context, options, counts });
+      await readInto(window, source, name, { context, options, counts, exports });
       await window.settled();
-      return isWhole;
     } catch (error) {
       const putError = await window.settled().catch((failure: unknown) => failure);
       const signal = endedBy && new CliError(codeOfSignal(endedBy), `${name}: ended by ${endedBy}`);
-      const rest = dryRun ? "" : importedText(window, counts);
+      const rest = dryRun ? "" : importedText(window, counts, inputAdvice(source, exports));
       throw stopped(signal ?? putError ?? error, name, window, rest);
     }
   };
   try {
-    const isWhole = dryRun
-      ? await run(undefined)
-      : await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
+    if (dryRun) await run(undefined);
+    else await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
-    if (isWhole) return;
+    if (exports.areWhole) return;
   } finally {
     releaseSignals();
     // After a failure, a pipe that is still open would keep the process running.
@@ -96,16 +118,22 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   throw new CliError(exitCodes.error, message);
 }
 
-/** Resolves when every key has been added. The result is whether the text is complete. */
+interface Reading {
+  readonly context: CommandContext;
+  readonly options: ImportOptions;
+  readonly counts: Counts;
+  readonly exports: Exports;
+}
+
+/** Resolves when every key has been added. */
 async function readInto(
   window: PutWindow,
   { stream, size }: Source,
   name: string,
-  { context, options, counts }: { context: CommandContext; options: ImportOptions; counts: Counts },
-): Promise<boolean> {
+  { context, options, counts, exports }: Reading,
+): Promise<void> {
   const bar = new ProgressBar(context.io, options.dryRun ? "checking" : "importing");
   let lastLine = 0;
-  let isWhole = true;
   try {
     for await (const { number, text } of textLines(stream, name)) {
       if (text.trim() === "") continue;
@@ -113,7 +141,8 @@ async function readInto(
       if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
       const line = parseExportLine(text);
       if (typeof line === "string") throw lineError(name, number, line);
-      if (line.type !== "keys") isWhole = line.type === "end";
+      if (line.type === "head") exports.begin(line.head);
+      else if (line.type === "end") exports.end();
       else for (const one of line.keys) await add(window, number, one, options, counts);
       bar.show(counts.imported, undefined, size && (stream.bytesRead ?? 0) / size);
     }
@@ -129,7 +158,6 @@ async function readInto(
       `--from-line is ${options.fromLine}, but ${name} ends with line ${lastLine}`,
     );
   }
-  return isWhole;
 }
 
 async function add(
@@ -165,11 +193,19 @@ async function put(
   }
 }
 
+/** A pipe has other lines when its command runs again, if keys were added or deleted meanwhile. */
+function inputAdvice({ size }: Source, { head }: Exports): string {
+  if (size !== undefined) return "";
+  return head === undefined
+    ? " and the same input. If the input may have changed, import all of it again"
+    : ` and the same input. A new export needs --revision ${head.revision}, or keys may be skipped`;
+}
+
 /** Continues the message of a failure. Puts run concurrently, so those after a failed one may have succeeded. */
-function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts): string {
+function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts, advice: string): string {
   if (doneLine > 0) {
     const later = failedLine === undefined ? "" : ", and later ones may be";
-    return `. The lines up to ${doneLine} are imported${later}: continue with --from-line ${doneLine + 1}`;
+    return `. The lines up to ${doneLine} are imported${later}: continue with --from-line ${doneLine + 1}${advice}`;
   }
   return imported === 0 ? "" : `. The import has written ${numberText(imported)} ${plural(imported, "key")}`;
 }

@@ -75,13 +75,16 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
+/** A key without a lease may have the lease 0. jq prints null for a missing field. */
+const noLease = /^0*$/;
+
 function keyFrom(line: Readonly<Record<string, unknown>>): KeyLine | string {
   const key = bytesOf(line, "key", "keyEncoding");
   if (typeof key === "string") return key;
   if (key.length === 0) return "has an empty key";
   const value = bytesOf(line, "value", "encoding");
   if (typeof value === "string") return value;
-  return { key, value, hasLease: line.lease !== undefined };
+  return { key, value, hasLease: !noLease.test(String(line.lease ?? "")) };
 }
 
 function bytesOf(
@@ -106,13 +109,7 @@ function etcdKeys(kvs: readonly unknown[]): ExportLine | string {
   for (const kv of kvs) {
     if (!isObject(kv)) return "has a key of etcd that is not an object";
     // etcdctl leaves out empty values.
-    const key = keyFrom({
-      value: "",
-      ...kv,
-      keyEncoding: "base64",
-      encoding: "base64",
-      lease: kv.lease || undefined,
-    });
+    const key = keyFrom({ value: "", ...kv, keyEncoding: "base64", encoding: "base64" });
     if (typeof key === "string") return key;
     keys.push(key);
   }
