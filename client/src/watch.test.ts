@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import type { WatchRequest } from "@rstore/proto/rstore/v1/watch";
@@ -53,6 +54,34 @@ describe("a watch whose stream fails", () => {
     using watch = client.watch({ prefix: "" });
     await watch.changes().next();
     expect(reports).toEqual([expect.any(RstoreError), undefined]);
+  });
+
+  test.each([
+    [20n, /waits for revision 20, but \S+ had only reached revision 7/],
+    [8n, /a majority may be down/],
+  ])("names the cause of its silence, from revision %s in a store at 7", async (startRevision, cause) => {
+    const now = performance.now.bind(performance);
+    let attempts = 0;
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 9_000);
+    const later = setTimeout;
+    const timers = vi
+      .spyOn(globalThis, "setTimeout")
+      .mockImplementation((run, ms) => later(run, ms === 9_000 ? 100 : ms));
+    onTestFinished(() => {
+      clock.mockRestore();
+      timers.mockRestore();
+    });
+    const fake = await replica({
+      watch: async function* (_, { signal }) {
+        attempts++;
+        yield { header: { revision: 7n }, response: { case: "started", value: { id: 1, startRevision } } };
+        await once(signal, "abort");
+      },
+    });
+    const onOutage = vi.fn();
+    using watch = clientOf([fake], { onOutage }).watch({ prefix: "" }, { startRevision });
+    await watch.started();
+    await expect.poll(() => onOutage.mock.lastCall?.[0]?.message, { timeout: 4_000 }).toMatch(cause);
   });
 
   test.each<[string, readonly (readonly Events[])[], string, readonly bigint[]]>([

@@ -211,7 +211,14 @@ export class Watch implements AsyncIterable<WatchEvent> {
     position.resume();
     const request = { watches: [target], progressIntervalMs: BigInt(progressIntervalMs) };
     const responses = streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver);
-    for await (const { header, response } of withinSilence(responses, silenceMaxMs, () => silent(endpoint))) {
+    /** The revision of the member, while the watch waits for a later start. A member reports no progress before that. */
+    let behindAt: bigint | undefined;
+    const silence = (): AttemptError =>
+      behindAt === undefined ? silent(endpoint) : notReached(endpoint, behindAt, position.next);
+    for await (const { header, response } of withinSilence(responses, silenceMaxMs, silence)) {
+      const isBehind =
+        response.case === "started" && header !== undefined && header.revision + 1n < position.next;
+      behindAt = isBehind ? header.revision : undefined;
       if (response.case === "started") accepted();
       else heard();
       switch (response.case) {
@@ -315,5 +322,10 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
 
 function silent({ url }: Endpoint): AttemptError {
   const message = `${url} sent nothing for ${silenceMaxMs} ms: it may be cut off from changes, or a majority may be down`;
+  return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true });
+}
+
+function notReached({ url }: Endpoint, revision: bigint, start: bigint): AttemptError {
+  const message = `the watch waits for revision ${start}, but ${url} had only reached revision ${revision}: that member lags, or the watch starts in the future, for example at a revision of a store that was wiped`;
   return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true });
 }
