@@ -1,6 +1,5 @@
 import { textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
-import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
@@ -9,6 +8,7 @@ import { stoppable } from "../stoppable.ts";
 import type { KeyValue } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
 import { isOfLine, linePrefix, type Turn, type TurnOptions, takeTurn } from "./line.ts";
+import { waitGoesOn } from "./wait-goes-on.ts";
 
 /** The delay after a failure. */
 const standAgainMs = 200;
@@ -56,9 +56,9 @@ export async function lead<T>(
       if (!isDeposed) return result;
     } catch (error) {
       // An error that the task throws after it lost its leadership is ignored.
-      const isOutage = !hasLed && error instanceof RstoreError && passes(error);
+      const isOutage = !hasLed && waitGoesOn(error);
       if (!isDeposed && !isOutage) throw error;
-      if (isOutage) store.calls.outages?.failed(error);
+      if (isOutage && passes(error)) store.calls.outages?.failed(error);
       await pause(standAgainMs, signal);
     }
   }

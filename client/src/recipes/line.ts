@@ -11,6 +11,7 @@ import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnR
 import { readAgainIfCompacted } from "./read-again.ts";
 import { SharedReads } from "./shared-reads.ts";
 import { untilChange } from "./until-change.ts";
+import { waitGoesOn } from "./wait-goes-on.ts";
 import { whileHeld } from "./while-held.ts";
 
 /** The delay after a failure. */
@@ -149,8 +150,8 @@ export async function takeTurn<T>(
         return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
       } catch (error) {
         // A waiting client retries during an outage, because the holder may be gone when the store is back.
-        if (!(isWaiting && error instanceof RstoreError && passes(error))) throw error;
-        store.calls.outages?.failed(error);
+        if (!(isWaiting && waitGoesOn(error))) throw error;
+        if (passes(error)) store.calls.outages?.failed(error);
         await pause(waitAgainMs, either);
       }
     }

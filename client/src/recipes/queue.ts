@@ -13,6 +13,7 @@ import { Gate } from "./gate.ts";
 import type { TurnOptions } from "./line.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
+import { waitGoesOn } from "./wait-goes-on.ts";
 import { whileHeld } from "./while-held.ts";
 
 /** The digits of the number of a push. With a fixed width, keys are sorted by number. */
@@ -112,10 +113,7 @@ export class Queue {
       try {
         return await this.#takeOne(run, options);
       } catch (error) {
-        // An outage while no job was there, in which the lease may have ended.
-        const isOutage =
-          error instanceof RstoreError && (passes(error) || error.reason === "lease-not-found");
-        if (hasJob || !isOutage || options.signal?.aborted === true) throw error;
+        if (hasJob || !waitGoesOn(error) || options.signal?.aborted === true) throw error;
         if (passes(error)) this.#store.calls.outages?.failed(error);
         await pause(takeAgainMs, options.signal);
       }

@@ -1,0 +1,64 @@
+import { describe, expect, test } from "vitest";
+import { RstoreError } from "../errors.ts";
+import type { Keyspace } from "../keyspace.ts";
+import { lead } from "./election.ts";
+import { withLock } from "./lock.ts";
+import { Queue } from "./queue.ts";
+
+const denied = new RstoreError("permission-denied", "the user has lost the right");
+
+/** Each write fails with the next error. Without an error, the client finds itself behind another one in the line. */
+function storeWith(errors: (RstoreError | undefined)[]): Keyspace {
+  const row = (key: string, number: bigint) => ({
+    key: new TextEncoder().encode(key),
+    createRevision: number,
+    lease: number,
+  });
+  const write = async () => {
+    const error = errors.shift();
+    if (error !== undefined) throw error;
+    return { revision: 2n };
+  };
+  let lost = new AbortController();
+  const store = {
+    prefix: () => store,
+    lease: async () => {
+      lost = new AbortController();
+      return { id: 2n, signal: lost.signal, revoke: async () => {} };
+    },
+    put: write,
+    txn: write,
+    range: async ({ prefix }: { prefix: string }) => ({
+      revision: 2n,
+      keyValues: prefix === "job/" ? [row("job/1", 1n)] : [],
+    }),
+    async *rangePages() {
+      yield { revision: 2n, keyValues: [row("name/1", 1n), row("name/2", 2n)] };
+    },
+    watch() {
+      lost.abort();
+      throw new RstoreError("canceled", "the lease could not be renewed in time");
+    },
+    calls: {},
+  };
+  return store as unknown as Keyspace;
+}
+
+describe.each(["session-not-found", "lease-not-found", "future-revision"] as const)(
+  "after the error %s of a new cluster",
+  (reason) => {
+    const error = new RstoreError(reason, "unknown in this cluster");
+
+    test("a candidate stays in the election", async () => {
+      await expect(lead(storeWith([error, denied]), "name", () => {}, { value: "a" })).rejects.toBe(denied);
+    });
+
+    test("a client goes on waiting for a lock", async () => {
+      await expect(withLock(storeWith([undefined, error, denied]), "name", () => {})).rejects.toBe(denied);
+    });
+
+    test("a worker goes on waiting for a job", async () => {
+      await expect(new Queue(storeWith([error, denied]), "name").take(() => {})).rejects.toBe(denied);
+    });
+  },
+);
