@@ -103,6 +103,16 @@ describe("the report of a replica", () => {
   });
 
   it.each([
+    ["the store was lost and is being fetched from a peer", true],
+    ["its store was lost and is fetched from a peer", true],
+    ["no leader is known", undefined],
+  ])("recognizes a lost store by the problem: %s", async (problem, isLost) => {
+    const address = await serve({ identity: () => stamped, status: () => ({ header, problems: [problem] }) });
+    const { answer } = await observeReplica(address, asNamed);
+    expect(answer?.kind === "member" ? answer.isStoreLost : "no member").toBe(isLost);
+  });
+
+  it.each([
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],
     [

@@ -67,6 +67,7 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
     ...(full && { full }),
     ...(isDiskStalled(status) && { isDiskStalled: true }),
     ...(directory && { directory }),
+    ...(hasProblem(status, "storeLost") && { isStoreLost: true }),
   };
   return { answer: { ...answer, ...disk, ...(logEnd && { logEnd }), ...links }, status };
 }

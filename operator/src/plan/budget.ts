@@ -4,7 +4,7 @@ import type { Budget, Replica } from "./observation.ts";
 import type { Proposal } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import type { Step } from "./step.ts";
-import { reportedId, type View } from "./view.ts";
+import { reportedId, survivesRestart, type View } from "./view.ts";
 
 /**
  * Plans how many of the marked voters must keep running during evictions. During a change of members, the voters of the
@@ -98,9 +98,16 @@ function sameMarks(view: View, wanted: readonly number[], marked: readonly numbe
 
 /**
  * How many voters may be evicted at once. Each eviction interrupts a store of one or two voters, so there it is allowed
- * only by `spec.drains.mayInterruptService`.
+ * only by `spec.drains.mayInterruptService`, and only if the interruption would end.
  */
 function bearable(view: View, voters: number): number {
-  const isSmall = voters <= 2;
-  return voters - majority(voters) + (isSmall && view.input.spec.drainsMayInterruptService ? 1 : 0);
+  const mayInterrupt = voters <= 2 && view.input.spec.drainsMayInterruptService && allVotersComeBack(view);
+  return voters - majority(voters) + (mayInterrupt ? 1 : 0);
+}
+
+function allVotersComeBack(view: View): boolean {
+  return view.voters.every(({ id }) => {
+    const slot = view.slot(view.slotOf(id) ?? -1);
+    return slot === undefined || survivesRestart(slot);
+  });
 }

@@ -5,7 +5,7 @@ import { majority } from "./quorum-guard.ts";
 import { isDue, maybeSetTemplate, START_GRACE_SECONDS } from "./rolling-change.ts";
 import { describeSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { isDataGoing, isNodeThere, orderedSlots, recordedVoters, reportedId, type View } from "./view.ts";
+import { isNodeThere, orderedSlots, recordedVoters, reportedId, survivesRestart, type View } from "./view.ts";
 
 /**
  * How long a majority must have known no leader. An election takes one or two timeouts, of 1 s by default and 60 s at
@@ -102,11 +102,11 @@ function isAwaited(view: View, slot: Slot): boolean {
   );
 }
 
-/** A process whose claim or files were deleted is not restarted: its data would end with it. */
+/** A process whose claim or files were deleted, or that may not open its files again, is not restarted. */
 function mayRestart({ input }: View, slot: Slot): boolean {
   const { replica, index } = slot;
   const { change } = input.status;
   if (replica === undefined || replica.deleting || !isDue(input, replica) || !isNodeThere(slot)) return false;
   const isClaimLatched = change?.kind === "DeleteClaim" && change.slot === index;
-  return !isDataGoing(slot) && !isClaimLatched;
+  return survivesRestart(slot) && !isClaimLatched;
 }

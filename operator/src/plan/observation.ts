@@ -169,6 +169,8 @@ export type Report =
       readonly isDiskStalled?: boolean;
       /** The data directory is gone, or the replica may not write to it. It serves with its open files until it needs a new one. */
       readonly directory?: "lost" | "denied";
+      /** The replica has started without its store, and has no vote until a peer has sent it a copy. */
+      readonly isStoreLost?: boolean;
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */

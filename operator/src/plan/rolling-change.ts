@@ -15,6 +15,7 @@ import { canLose, majority } from "./quorum-guard.ts";
 import { describeSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
+  hasDeniedDirectory,
   hasLostDirectory,
   isDiskGoing,
   isNodeThere,
@@ -122,7 +123,7 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("Rolling", message)] };
   }
   if (isLastDue) return {};
-  const waitForFiles = describeWaitForFiles(view);
+  const waitForFiles = describeWaitForFiles(view) ?? describeWaitForPermissions(view, due);
   if (waitForFiles !== undefined) return { findings: [progress("RollingWaits", waitForFiles)] };
   const mending = weak.length > 0 ? proposeMending(goal, weak) : undefined;
   if (mending !== undefined) {
@@ -159,6 +160,13 @@ function describeWaitForFiles(view: View): string | undefined {
   if (slots.length === 0 || size - slots.length >= majority(size)) return undefined;
   const awaited = size > 2 ? "a majority has its files" : "the store has three members";
   return `the rolling change waits until ${awaited}, because a restart would lose the data of ${describeSlots(view, slots)}`;
+}
+
+/** Why the change must wait for members that could not open their files after a restart. Undefined if none is due. */
+function describeWaitForPermissions(view: View, due: readonly number[]): string | undefined {
+  const slots = due.filter((index) => hasDeniedDirectory(view.slot(index)!));
+  if (slots.length === 0) return undefined;
+  return `the rolling change waits until every replica may write to its data directory, because a restart would fail in ${describeSlots(view, slots)}`;
 }
 
 function describeAwaited(view: View, weak: readonly number[]): string {

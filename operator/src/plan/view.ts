@@ -158,6 +158,16 @@ export function isDataGoing(slot: Slot): boolean {
   return isDiskGoing(slot) || hasLostDirectory(slot);
 }
 
+/** Whether the replica runs, but could not open its files again. */
+export function hasDeniedDirectory({ report }: Slot): boolean {
+  return report.kind === "member" && report.directory === "denied";
+}
+
+/** Whether the member would come back after the end of its process, as far as its data is concerned. */
+export function survivesRestart(slot: Slot): boolean {
+  return !isDataGoing(slot) && !hasDeniedDirectory(slot);
+}
+
 /**
  * Whether a live voter has data that outlives its process. Otherwise a majority is not enough: somebody may be
  * deleting the other pods right now, and the plan would end the last copy of the data.

@@ -65,9 +65,23 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
   if (known.length > 0 && known.length - down.length < majority(known.length)) {
     const slots = down.flatMap(({ id }) => view.slotOf(id) ?? []);
     const message = `${down.length} of ${known.length} voters are down or know no leader: ${describeSlots(view, slots)}`;
-    return { status: "False", reason: "NoQuorum", message: message + unrecordedVotersNote(view) };
+    const notes = lostStoresNote(view, slots, known.length) + unrecordedVotersNote(view);
+    return { status: "False", reason: "NoQuorum", message: message + notes };
   }
   return notObservedVerdict(view);
+}
+
+/** Such replicas run on their own volumes, so nothing else shows why they elect no leader. */
+function lostStoresNote(view: View, down: readonly number[], voters: number): string {
+  const slots = down.filter((index) => {
+    const report = view.slot(index)?.report;
+    return report?.kind === "member" && report.isStoreLost === true;
+  });
+  if (slots.length === 0) return "";
+  if (slots.length === voters) {
+    return ". Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)";
+  }
+  return `. The folder store/ was lost in ${describeSlots(view, slots)}, and is fetched from a member that has it: keep the claims of all members`;
 }
 
 /** Status learns the members only from a leader. If it is older than the disks, it counts the wrong voters. */

@@ -7,4 +7,5 @@ export const problemPhrases = {
   diskStalled: "has not completed a write",
   directoryLost: "was deleted, unmounted or replaced",
   directoryDenied: "may no longer write to",
+  storeLost: "store was lost",
 } as const;

@@ -83,7 +83,7 @@ const progressing = {
   },
   RollingWaits: {
     meaning:
-      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. The pod of the leader also waits until another voter has the connections to lead. If no leader is known, it goes on after five minutes.",
+      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. It also waits while a member that it would restart may not write to its data directory, or while the members that have their files are no majority. The pod of the leader also waits until another voter has the connections to lead. If no leader is known, it goes on after five minutes.",
     action:
       "Find out why the slots are not ready. If the new template can't start, correct it or set it back.",
   },
@@ -291,7 +291,8 @@ const degraded = {
   DirectoryNotWritable: {
     meaning:
       "The owner or the permissions of a data directory have changed under a running member. It serves with its open files, ends when it needs a new one, and may not start again.",
-    action: "See [RstoreDirectoryNotWritable](../runbooks/replicas.md#rstoredirectorynotwritable).",
+    action:
+      "See [RstoreDirectoryNotWritable](../runbooks/replicas.md#rstoredirectorynotwritable). Rolling changes wait meanwhile.",
   },
   TwoBudgets: {
     meaning:

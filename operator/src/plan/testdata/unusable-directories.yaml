@@ -114,3 +114,105 @@ given:
 steps: []
 conditions:
   Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a rolling change waits while a member may not write to its data directory, because it would not start again"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: member a }, { says: denied-directory b }, { says: member c } ]
+steps: []
+conditions:
+  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart would fail in slot 1"
+  Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "a rolling change does not end the only member while it may not write to its data directory"
+given:
+  template: { wanted: h2, current: h1 }
+  spec: { replicas: 1 }
+  configuration: { voters: a, leader: a }
+  slots: [ { says: denied-directory a } ]
+steps: []
+conditions:
+  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart would fail in slot 0"
+  Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "without a leader, a member that may not write to its data directory is not restarted for a new template"
+given:
+  template: { wanted: h2, current: h1 }
+  spec: { replicas: 3 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots: [ { says: denied-directory-leaderless a 300 }, { says: leaderless b 300 }, { says: leaderless c 300 } ]
+steps:
+  - "setTemplate h2 # members without a leader need the new template"
+  - "restartSlot 1 pod-1 delete # slot 1 has an old template, with which no leader is elected"
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "True Rolling: no leader is elected: processes with an old template are being replaced, one at a time"
+  Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "mayInterruptService permits no drain while the only member has lost its data directory"
+given:
+  spec: { replicas: 1, drainsMayInterruptService: true }
+  configuration: { voters: a, leader: a }
+  budget: { minAvailable: 0, voters: [ 0 ] }
+  slots: [ { says: lost-directory a } ]
+steps:
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+conditions:
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "mayInterruptService permits no drain while the only member runs on a deleted claim"
+given:
+  spec: { replicas: 1, drainsMayInterruptService: true }
+  configuration: { voters: a, leader: a }
+  budget: { minAvailable: 0, voters: [ 0 ] }
+  slots: [ { says: member a, claim: deleting } ]
+steps:
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+conditions:
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
+---
+title: "mayInterruptService permits no drain while the only member may not write to its data directory"
+given:
+  spec: { replicas: 1, drainsMayInterruptService: true }
+  configuration: { voters: a, leader: a }
+  budget: { minAvailable: 0, voters: [ 0 ] }
+  slots: [ { says: denied-directory a } ]
+steps:
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+conditions:
+  Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "the status names a majority that has started without its stores"
+given:
+  spec: { replicas: 3 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots: [ { says: lost-store a }, { says: leaderless b }, { says: lost-store c } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
+---
+title: "the status advises a restore when all voters have started without their stores"
+given:
+  spec: { replicas: 3 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots: [ { says: lost-store a }, { says: lost-store b }, { says: lost-store c } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
