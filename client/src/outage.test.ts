@@ -24,7 +24,7 @@ test("streams report one outage, its newest cause after 30 s, and its end when a
     for (const stream of streams) outages.streamFailed(stream, cause);
   }
   for (const stream of streams) outages.served(stream);
-  outages.served();
+  outages.served({});
   await Promise.resolve();
   expect(listener.mock.calls).toEqual([[refused], [untrusted], [undefined]]);
 });
@@ -55,13 +55,20 @@ test("a stream that is served does not end the outage of a stuck one, until that
 test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([
   ["lead", (client, signal) => lead(client, "billing", () => {}, { value: "a", signal })],
   ["take", (client, signal) => new Queue(client, "mail").take(() => {}, { signal })],
-])("%s reports the error of a call that it retries", async (_, wait) => {
-  const reported = Promise.withResolvers<Error | undefined>();
-  const client = clientOf(["http://localhost:1"], { onOutage: reported.resolve });
+])("%s reports an outage, which a served stream does not end until the wait is canceled", async (_, wait) => {
+  const onOutage = vi.fn();
+  const client = clientOf(["http://localhost:1"], { onOutage });
   vi.spyOn(client.calls.leases, "grant").mockRejectedValue(noLeader);
   const stopping = new AbortController();
   const waiting = wait(client, stopping.signal);
-  expect(await reported.promise).toBe(noLeader);
+  const stream = resume(client.calls, undefined, async function* ({ heard }) {
+    for (;;) yield heard();
+  });
+  await expect.poll(() => onOutage).toHaveBeenCalled();
+  await stream.next();
+  expect(onOutage.mock.calls).toEqual([[noLeader]]);
   stopping.abort();
   await expect(waiting).rejects.toMatchObject({ reason: "canceled" });
+  await stream.next();
+  expect(onOutage).toHaveBeenLastCalledWith(undefined);
 });

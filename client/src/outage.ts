@@ -11,7 +11,7 @@ export class Outages {
   readonly #listener: OutageListener;
   /** For each stream that has failed since its last progress: the time of the first of these failures. */
   readonly #failingSinceMs = new Map<object, number>();
-  /** The streams whose failures have lasted for some seconds. */
+  /** The streams and waits whose failures have lasted for some seconds. */
   readonly #stuck = new Set<object>();
   /** When the listener last got a cause. Undefined if there is no outage. */
   #reportedMs: number | undefined;
@@ -20,8 +20,9 @@ export class Outages {
     this.#listener = listener;
   }
 
-  /** A call of a wait has failed after its own retries, and the wait goes on. */
-  failed(cause: Error): void {
+  /** A call of a wait has failed after its own retries. `source` is any object that identifies the wait. */
+  failed(source: object, cause: Error): void {
+    this.#stuck.add(source);
     if (this.#reportedMs !== undefined && performance.now() - this.#reportedMs < repeatMs) return;
     this.#reportedMs = performance.now();
     this.#report(cause);
@@ -31,23 +32,21 @@ export class Outages {
   streamFailed(stream: object, cause: Error): void {
     const sinceMs = this.#failingSinceMs.get(stream) ?? performance.now();
     this.#failingSinceMs.set(stream, sinceMs);
-    if (performance.now() - sinceMs < briefMaxMs) return;
-    this.#stuck.add(stream);
-    this.failed(cause);
+    if (performance.now() - sinceMs >= briefMaxMs) this.failed(stream, cause);
   }
 
-  /** A stream or a wait has made progress. This ends the outage, unless another stream is still stuck. */
-  served(stream?: object): void {
-    if (stream !== undefined) this.forget(stream);
+  /** A stream or a wait has made progress. This ends the outage, unless another one is still stuck. */
+  served(source: object): void {
+    this.forget(source);
     if (this.#reportedMs === undefined || this.#stuck.size > 0) return;
     this.#reportedMs = undefined;
     this.#report(undefined);
   }
 
-  /** To be called when a stream ends. A canceled stream must not keep the outage from ending. */
-  forget(stream: object): void {
-    this.#failingSinceMs.delete(stream);
-    this.#stuck.delete(stream);
+  /** To be called when a stream or a wait ends. A canceled one must not keep the outage from ending. */
+  forget(source: object): void {
+    this.#failingSinceMs.delete(source);
+    this.#stuck.delete(source);
   }
 
   #report(cause: Error | undefined): void {

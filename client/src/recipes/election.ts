@@ -3,12 +3,10 @@ import { nameField, storeField, taskField } from "../call-fields.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import { pause } from "../pause.ts";
-import { passes } from "../retry.ts";
 import { stoppable } from "../stoppable.ts";
 import type { KeyValue } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
 import { isOfLine, linePrefix, type Turn, type TurnOptions, takeTurn } from "./line.ts";
-import { waitGoesOn } from "./wait-goes-on.ts";
 
 /** The delay after a failure. */
 const standAgainMs = 200;
@@ -40,10 +38,8 @@ export async function lead<T>(
   const { signal } = options;
   taskField(task);
   for (;;) {
-    let hasLed = false;
     let isDeposed = false;
     const run = async (turn: Turn) => {
-      hasLed = true;
       try {
         return await task(turn);
       } finally {
@@ -52,13 +48,11 @@ export async function lead<T>(
       }
     };
     try {
-      const result = await takeTurn(store, { name, value }, run, options);
+      const result = await takeTurn(store, { name, value, waitsAtOnce: true }, run, options);
       if (!isDeposed) return result;
     } catch (error) {
       // An error that the task throws after it lost its leadership is ignored.
-      const isOutage = !hasLed && waitGoesOn(error);
-      if (!isDeposed && !isOutage) throw error;
-      if (isOutage && passes(error)) store.calls.outages?.failed(error);
+      if (!isDeposed) throw error;
       await pause(standAgainMs, signal);
     }
   }

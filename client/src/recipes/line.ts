@@ -5,17 +5,12 @@ import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames, checkOperationNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
-import { pause } from "../pause.ts";
-import { passes } from "../retry.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { SharedReads } from "./shared-reads.ts";
 import { untilChange } from "./until-change.ts";
-import { waitGoesOn } from "./wait-goes-on.ts";
+import { Wait } from "./wait.ts";
 import { whileHeld } from "./while-held.ts";
-
-/** The delay after a failure. */
-const waitAgainMs = 200;
 
 export interface TurnOptions {
   /** The turn ends if the cluster has not heard from this process for this time. 10 s by default. */
@@ -128,18 +123,19 @@ export async function takeTurn<T>(
   };
   const timer =
     waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
-  let isWaiting = false;
+  const wait = new Wait(store.calls);
+  let isWaiting = place.waitsAtOnce === true;
   let hasRun = false;
   const beforeWait = (): void => {
     if (waitMs === 0) giveUp();
     late.signal.throwIfAborted();
     isWaiting = true;
-    store.calls.outages?.served();
+    wait.served();
   };
   const run = (turn: Turn): Promise<T> | T => {
     isWaiting = false;
     hasRun = true;
-    store.calls.outages?.served();
+    wait.served();
     clearTimeout(timer);
     return task(turn);
   };
@@ -150,9 +146,8 @@ export async function takeTurn<T>(
         return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
       } catch (error) {
         // A waiting client retries during an outage, because the holder may be gone when the store is back.
-        if (!(isWaiting && waitGoesOn(error))) throw error;
-        if (passes(error)) store.calls.outages?.failed(error);
-        await pause(waitAgainMs, either);
+        if (!isWaiting) throw error;
+        await wait.retryAfter(error, either);
       }
     }
   } catch (error) {
@@ -164,6 +159,7 @@ export async function takeTurn<T>(
     throw new RstoreError(reason, message, { outcome, facts, cause: error });
   } finally {
     clearTimeout(timer);
+    wait.end();
   }
 }
 
@@ -171,6 +167,8 @@ export async function takeTurn<T>(
 interface Place {
   readonly name: string;
   readonly value: string;
+  /** Whether the client waits out an outage even before it has seen another client ahead in the line. */
+  readonly waitsAtOnce?: boolean;
 }
 
 async function waitAndRun<T>(

@@ -6,21 +6,17 @@ import { ownBytes } from "../key-scope.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
-import { pause } from "../pause.ts";
-import { passes } from "../retry.ts";
 import type { BytesLike, Txn, TxnGet, TxnOperationResult, TxnRun } from "../types.ts";
 import { Gate } from "./gate.ts";
 import type { TurnOptions } from "./line.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { untilChange } from "./until-change.ts";
-import { waitGoesOn } from "./wait-goes-on.ts";
+import { Wait } from "./wait.ts";
 import { whileHeld } from "./while-held.ts";
 
 /** The digits of the number of a push. With a fixed width, keys are sorted by number. */
 const digits = 16;
 const pushedKey = new RegExp(`^job/(\\d{${digits}})(-|$)`);
-/** The delay after a failure. */
-const takeAgainMs = 200;
 /** All jobs of a call are put in one transaction, which has a limit. */
 const pushMax = 100;
 /**
@@ -103,20 +99,23 @@ export class Queue {
     taskField(task);
     checkNames(given, "the options of take");
     const options = { ...given };
-    for (;;) {
-      let hasJob = false;
-      const run = (job: Job) => {
-        hasJob = true;
-        this.#store.calls.outages?.served();
-        return task(job);
-      };
-      try {
-        return await this.#takeOne(run, options);
-      } catch (error) {
-        if (hasJob || !waitGoesOn(error) || options.signal?.aborted === true) throw error;
-        if (passes(error)) this.#store.calls.outages?.failed(error);
-        await pause(takeAgainMs, options.signal);
+    const wait = new Wait(this.#store.calls);
+    let hasJob = false;
+    const run = (job: Job) => {
+      hasJob = true;
+      return task(job);
+    };
+    try {
+      for (;;) {
+        try {
+          return await this.#takeOne(run, wait, options);
+        } catch (error) {
+          if (hasJob || options.signal?.aborted === true) throw error;
+          await wait.retryAfter(error, options.signal);
+        }
       }
+    } finally {
+      wait.end();
     }
   }
 
@@ -133,14 +132,18 @@ export class Queue {
     return 0;
   }
 
-  async #takeOne<T>(task: (job: Job) => Promise<T> | T, { ttlMs, signal }: TurnOptions): Promise<T> {
+  async #takeOne<T>(
+    task: (job: Job) => Promise<T> | T,
+    wait: Wait,
+    { ttlMs, signal }: TurnOptions,
+  ): Promise<T> {
     const lease = await this.#store.lease({
       ...(ttlMs !== undefined && { ttlMs }),
       ...(signal !== undefined && { signal }),
     });
     try {
       const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
-      const { id, value, token } = await this.#claim(lease, either).catch((error: unknown) => {
+      const { id, value, token } = await this.#claim(lease, wait, either).catch((error: unknown) => {
         // The loss of the lease cancels the call in progress. The caller has not canceled anything.
         throw lease.signal.aborted && signal?.aborted !== true ? lease.signal.reason : error;
       });
@@ -175,9 +178,10 @@ export class Queue {
     }
   }
 
-  async #claim(lease: Lease, signal: AbortSignal): Promise<ClaimedJob> {
+  async #claim(lease: Lease, wait: Wait, signal: AbortSignal): Promise<ClaimedJob> {
     for (;;) {
       const result = await this.#claiming.run(() => this.#claimIfFree(lease, signal), signal);
+      wait.served();
       if ("token" in result) return result;
       await this.#untilFreeJob(result.revision, signal);
     }

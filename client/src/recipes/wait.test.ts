@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { Outages } from "../outage.ts";
 import { lead } from "./election.ts";
 import { withLock } from "./lock.ts";
 import { Queue } from "./queue.ts";
@@ -62,3 +63,18 @@ describe.each(["session-not-found", "lease-not-found", "future-revision"] as con
     });
   },
 );
+
+test.each<[string, (store: Keyspace) => Promise<unknown>]>([
+  ["a candidate finds another leader", (store) => lead(store, "name", () => {}, { value: "a" })],
+  ["a worker finds no job", (store) => new Queue(store, "name").take(() => {})],
+])("an outage ends when %s", async (_, wait) => {
+  const noLeader = new RstoreError("no-leader", "no leader");
+  const listener = vi.fn();
+  const store = storeWith([]);
+  store.calls.outages = new Outages(listener);
+  vi.spyOn(store, "lease").mockRejectedValueOnce(noLeader);
+  vi.spyOn(store, "range").mockResolvedValue({ revision: 2n, keyValues: [] } as never);
+  vi.spyOn(store, "watch").mockThrow(denied);
+  await expect(wait(store)).rejects.toBe(denied);
+  expect(listener.mock.calls).toEqual([[noLeader], [undefined]]);
+});

@@ -1,0 +1,43 @@
+import type { Calls } from "../calls.ts";
+import { type Reason, RstoreError } from "../errors.ts";
+import { pause } from "../pause.ts";
+import { passes } from "../retry.ts";
+
+/** The delay after a failure. */
+const againMs = 200;
+
+/** The store has lost what the attempt began with, after a long outage or because it is a new cluster. */
+const outdated: ReadonlySet<Reason> = new Set<Reason>([
+  "session-not-found",
+  "lease-not-found",
+  "future-revision",
+]);
+
+/** One wait for a turn or a job, which begins again after failures and reports them as an outage. */
+export class Wait {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /**
+   * Pauses before the next attempt, or throws the error if it ends the wait. An unknown outcome does no harm, because
+   * each attempt writes only keys of its own lease, and revokes that lease.
+   */
+  async retryAfter(error: unknown, signal: AbortSignal | undefined): Promise<void> {
+    if (!(error instanceof RstoreError)) throw error;
+    if (passes(error)) this.#calls.outages?.failed(this, error);
+    else if (!outdated.has(error.reason)) throw error;
+    await pause(againMs, signal);
+  }
+
+  /** To be called when the calls of an attempt have succeeded. */
+  served(): void {
+    this.#calls.outages?.served(this);
+  }
+
+  end(): void {
+    this.#calls.outages?.forget(this);
+  }
+}
