@@ -1,3 +1,4 @@
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { decodeMemberRecords } from "../apply/member-records.ts";
 import type { Logger } from "../log.ts";
 import type { IndexedConfiguration, SnapshotMetadata } from "../raft/types.ts";
@@ -58,14 +59,15 @@ export class StoreRecovery {
 
   /** Why the replica does not serve. */
   get problem(): string {
+    const lost = `the ${problemPhrases.storeLost}`;
     // Addresses come from the configuration at the start of the log, and from peers that have called. After a restore,
     // that configuration names no peer.
     if (this.#addresses.length === 0) {
-      return "the store was lost, and no peer is known to fetch it from: if this is the only member, restore a backup";
+      return `${lost}, and no peer is known to fetch it from: if this is the only member, restore a backup`;
     }
     return this.#receiver.lacksRoom
-      ? `the store was lost, and ${NO_ROOM_FOR_SNAPSHOT}`
-      : "the store was lost and is being fetched from a peer: if all members report this, restore a backup";
+      ? `${lost}, and ${NO_ROOM_FOR_SNAPSHOT}`
+      : `${lost} and is being fetched from a peer: if all members report this, restore a backup`;
   }
 
   start(): void {
