@@ -107,7 +107,7 @@ class PlainStream {
   #finish({ answer, code }: CountedAnswer, to: ReportTo): void {
     this.#count(code, to);
     if (this.#response.headersSent) {
-      this.#response.end(answer.body);
+      this.#response.end(`${answer.body}\n`);
       return;
     }
     refuseBody(this.#request, this.#response);
