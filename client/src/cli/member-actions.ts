@@ -59,8 +59,23 @@ function progressText({ progress }: Member): string {
   return `${progress.state} at ${progress.matchIndex}${progress.lagging ? ", lagging" : ""}`;
 }
 
+/** Without the leader's progress, a member that is down looks like the others. */
+function missingProgressNote({ header, members }: MemberList): string | undefined {
+  if (members.length === 0 || header.memberId === header.leaderId) return undefined;
+  const nameOf = (id: bigint) => members.find((member) => member.id === id)?.name || idText(id);
+  const reason =
+    header.leaderId === 0n
+      ? "knows no leader"
+      : `only the leader ${nameOf(header.leaderId)} knows which members are in contact`;
+  return `note: LOG is empty because ${nameOf(header.memberId)} answered, and ${reason}. Listed members may be down: "rstore status" asks each of them`;
+}
+
 async function printList(context: CommandContext, list: MemberList): Promise<void> {
-  await context.print(listJson(list), () => listTable(list));
+  await context.print(listJson(list), () => {
+    const note = missingProgressNote(list);
+    if (note !== undefined) context.progress(note);
+    return listTable(list);
+  });
 }
 
 /** A failure of this call must not be reported as a change that was not applied. */

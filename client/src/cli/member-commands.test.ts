@@ -143,6 +143,18 @@ test("member list says why a new member lists no members", async () => {
   expect(stderr).toContain("has not received the list of members yet");
 });
 
+test.each([
+  { leaderId: 1n, note: "b answered, and only the leader a knows which members are in contact" },
+  { leaderId: 0n, note: "b answered, and knows no leader" },
+])("member list says why its column LOG is empty: $note", async ({ leaderId, note }) => {
+  expect(await rstore("member", "list")).toMatchObject({ code: 0, stderr: "" });
+  const header = { ...leader.header(), memberId: 2n, leaderId };
+  leader.hooks = { cluster: { listMembers: () => ({ header, members, configurationIndex: index }) } };
+  const listed = await rstore("member", "list", "--serializable");
+  expect(listed).toMatchObject({ code: 0, stderr: expect.stringContaining(note) });
+  expect(listed.stderr).toContain("rstore status");
+});
+
 test("a learner that lags is listed as lagging, and is promoted only when it keeps up", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   lagsForLists = 8;
