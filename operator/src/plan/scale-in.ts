@@ -26,8 +26,9 @@ export function planScaleIn(goal: Goal): Outcome {
   const rest = view.voters.map(({ id }) => id).filter((id) => !victims.includes(id));
   const target = [...rest, ...newcomers];
   const reason = `scale in to ${counted(goal.wanted, "replica")}: remove ${describeMembers(view, victims)}`;
-  // A store of one or two can't replace a member whose volume or files were deleted, so the replacement comes first.
-  const withoutVolume = goal.wanted <= 2 ? rest.filter((id) => runsOnDeletedData(view, id)) : [];
+  const withoutVolume = needsReplacementsFirst(goal, target, victims)
+    ? rest.filter((id) => runsOnDeletedData(view, id))
+    : [];
   const isSafe = withoutVolume.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
   const proposal = isSafe ? proposeVoters(view, target, reason) : undefined;
   if (proposal !== undefined) {
@@ -44,6 +45,20 @@ export function planScaleIn(goal: Goal): Outcome {
       ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
       : `enough of the remaining members are alive and caught up (missing: ${describeMembers(view, dead) || "new members"})`;
   return { findings: [trouble("ScaleInWaits", `${waits} ${cause}`)] };
+}
+
+/**
+ * Whether members whose volumes or files were deleted must be replaced before the scale-in. A store of one or two can't
+ * replace them afterwards. A larger store must not remove intact members while those that stay lack an intact majority.
+ */
+function needsReplacementsFirst(
+  { view, wanted }: Goal,
+  target: readonly MemberId[],
+  victims: readonly MemberId[],
+): boolean {
+  if (wanted <= 2) return true;
+  const intact = new Set([...view.live].filter((id) => !runsOnDeletedData(view, id)));
+  return victims.some((id) => intact.has(id)) && !hasMajorityOfSize(target, intact, wanted);
 }
 
 function runsOnDeletedData(view: View, id: MemberId): boolean {

@@ -336,7 +336,7 @@ const degraded = {
   },
   ScaleInWaits: {
     meaning:
-      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim or a data directory that was deleted.",
+      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim or a data directory that was deleted. A larger store waits if it would remove intact members and keep no intact majority.",
     action:
       "Wait until they are back or replaced, or raise `spec.replicas` again. A member without its data directory is not replaced by itself: [replace it](../guide/running.md#replace-a-member).",
   },

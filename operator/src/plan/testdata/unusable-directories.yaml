@@ -216,3 +216,64 @@ conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
+---
+title: "a scale-in to three does not remove the only members that have their files"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e, leader: a }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: lost-directory c }, { says: member d }, { says: member e } ]
+steps: []
+conditions:
+  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a scale-in to three waits while two of the members that would stay have lost their files"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e, leader: a }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots: [ { says: member a }, { says: lost-directory b }, { says: lost-directory c }, { says: member d }, { says: member e } ]
+steps: []
+conditions:
+  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a scale-in to three goes on if two of the members that stay have their files"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e, leader: a }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots: [ { says: member a }, { says: lost-directory b }, { says: member c }, { says: member d }, { says: member e } ]
+steps:
+  - "latch ChangeMembership a b c @10 # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+conditions:
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a scale-in to three goes on if the member that leaves has lost its files, too"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d, leader: a }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2, 3 ] }
+  slots: [ { says: member a }, { says: lost-directory b }, { says: lost-directory c }, { says: lost-directory d } ]
+steps:
+  - "latch ChangeMembership a b c @10 # scale in to 3 replicas: remove d (slot 3)"
+  - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3)"
+conditions:
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3)"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2, 3. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a member without its files is replaced while the scale-in to three waits"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e, learners: c2, leader: d, dead: c }
+  budget: { minAvailable: 5, voters: [ 0, 1, 3, 4 ] }
+  slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: member c2 }, { says: member d }, { says: member e } ]
+steps:
+  - "setBudget 5 of 0 1 2 3 4 # evictions must leave 5 of the voters in slots 0, 1, 2, 3, 4"
+  - "latch ChangeMembership a b c2 d e @10 # replace c by c2 (slot 2)"
+  - "changeMembership @10 voters a b c2 d e # replace c by c2 (slot 2)"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: replace c by c2 (slot 2)"
+  Degraded: "True Replacing: replace c by c2 (slot 2); the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
