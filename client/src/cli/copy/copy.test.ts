@@ -285,7 +285,7 @@ describe("an import", () => {
     });
   });
 
-  test("from a pipe names the revision of the export, whose lines --from-line counts", async () => {
+  test("that fails on a pipe names the revision at which a new export has the same lines", async () => {
     await fill(from);
     const stdin = `${(await rstore(from, ["export"])).stdout.split("\n").slice(0, 3).join("\n")}\n{"key`;
     const { revision } = JSON.parse(stdin.split("\n")[0]!).export;
@@ -300,6 +300,14 @@ describe("an import", () => {
     expect((await rstore(to, ["import", file])).stderr).toMatch(/--from-line 4\n$/);
   });
 
+  test("from a pipe names no revision if the exports in it have different revisions", async () => {
+    const exportAt = (revision: number) =>
+      `{"export":{"revision":${revision},"clusterId":"c1","prefix":""}}\n${lines[0]}\n{"end":{}}\n`;
+    expect((await rstore(to, ["import"], { stdin: `${exportAt(5)}${exportAt(9)}{"key` })).stderr).toContain(
+      "and the same input. If the input may have changed, import all of it again\n",
+    );
+  });
+
   test("of several exports fails if one is incomplete, unless the same export follows in full", async () => {
     await fill(from);
     const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
@@ -307,13 +315,13 @@ describe("an import", () => {
     const cut = `${users.split("\n").slice(0, 2).join("\n")}\n`;
     expect(await rstore(to, ["import"], { stdin: cut + text })).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining("is incomplete"),
+      stderr: expect.stringMatching(/is incomplete.* the export that begins in line 1\n$/),
     });
     expect(await rstore(to, ["import"], { stdin: cut + text + users })).toMatchObject({ code: 0 });
   });
 
   test.each(["null", "0", '"0"', '"0000000000000000"', '""'])(
-    "takes the lease %s for none",
+    "imports a key with the lease %s as a key without a lease",
     async (lease) => {
       await rstore(to, ["import"], { stdin: `{"key":"a","value":"1","lease":${lease}}` });
       expect(await keysOf(to)).toEqual({ a: "1" });

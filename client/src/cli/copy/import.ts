@@ -36,26 +36,28 @@ interface Counts {
   leased: number;
 }
 
-/** Notes the exports in the input, which may be several files joined by `cat`. */
+/** The exports in the input, which may be several files joined by `cat`. */
 class Exports {
-  /** The first line of the export that was read last. */
-  head: ExportHead | undefined;
-  readonly #unfinished = new Set<string>();
+  /** The revisions of all exports so far. */
+  readonly revisions = new Set<bigint>();
+  /** The first line of each export that has no end yet, by its cluster and prefix. */
+  readonly #unfinished = new Map<string, number>();
   #current = "";
 
-  begin(head: ExportHead): void {
-    this.head = head;
+  begin({ revision, clusterId, prefix }: ExportHead, line: number): void {
+    this.revisions.add(revision);
     // A repeated export of the same keys makes up for an interrupted one.
-    this.#current = `${head.clusterId} ${Buffer.from(head.prefix).toString("hex")}`;
-    this.#unfinished.add(this.#current);
+    this.#current = `${clusterId} ${Buffer.from(prefix).toString("hex")}`;
+    this.#unfinished.set(this.#current, line);
   }
 
   end(): void {
     this.#unfinished.delete(this.#current);
   }
 
-  get areWhole(): boolean {
-    return this.#unfinished.size === 0;
+  /** The first lines of the exports that were interrupted. */
+  get unfinishedLines(): readonly number[] {
+    return [...this.#unfinished.values()];
   }
 }
 
@@ -108,13 +110,14 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     if (dryRun) await run(undefined);
     else await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
-    if (exports.areWhole) return;
+    if (exports.unfinishedLines.length === 0) return;
   } finally {
     releaseSignals();
     // After a failure, a pipe that is still open would keep the process running.
     source.stream.destroy();
   }
-  const message = `${name} is incomplete: the export was interrupted, and keys are missing`;
+  const which = exports.unfinishedLines.map((line) => `line ${line}`).join(" and ");
+  const message = `${name} is incomplete: the export was interrupted, and keys are missing. There is no end for the export that begins in ${which}`;
   throw new CliError(exitCodes.error, message);
 }
 
@@ -141,7 +144,7 @@ async function readInto(
       if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
       const line = parseExportLine(text);
       if (typeof line === "string") throw lineError(name, number, line);
-      if (line.type === "head") exports.begin(line.head);
+      if (line.type === "head") exports.begin(line.head, number);
       else if (line.type === "end") exports.end();
       else for (const one of line.keys) await add(window, number, one, options, counts);
       bar.show(counts.imported, undefined, size && (stream.bytesRead ?? 0) / size);
@@ -193,12 +196,14 @@ async function put(
   }
 }
 
-/** A pipe has other lines when its command runs again, if keys were added or deleted meanwhile. */
-function inputAdvice({ size }: Source, { head }: Exports): string {
+/** A command that feeds a pipe prints different lines in its next run, if keys were added or deleted meanwhile. */
+function inputAdvice({ size }: Source, { revisions }: Exports): string {
   if (size !== undefined) return "";
-  return head === undefined
+  const [revision, ...others] = revisions;
+  // No single revision repeats exports that were made at different revisions.
+  return revision === undefined || others.length > 0
     ? " and the same input. If the input may have changed, import all of it again"
-    : ` and the same input. A new export needs --revision ${head.revision}, or keys may be skipped`;
+    : ` and the same input. A new export needs --revision ${revision}, or keys may be skipped`;
 }
 
 /** Continues the message of a failure. Puts run concurrently, so those after a failed one may have succeeded. */
