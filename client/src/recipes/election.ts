@@ -48,7 +48,7 @@ export async function lead<T>(
       }
     };
     try {
-      const result = await takeTurn(store, { name, value, waitsAtOnce: true }, run, options);
+      const result = await takeTurn(store, { name, value, retriesFromStart: true }, run, options);
       if (!isDeposed) return result;
     } catch (error) {
       // An error that the task throws after it lost its leadership is ignored.

@@ -124,7 +124,7 @@ export async function takeTurn<T>(
   const timer =
     waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
   const wait = new Wait(store.calls);
-  let isWaiting = place.waitsAtOnce === true;
+  let isWaiting = place.retriesFromStart === true;
   let hasRun = false;
   const beforeWait = (): void => {
     if (waitMs === 0) giveUp();
@@ -168,7 +168,7 @@ interface Place {
   readonly name: string;
   readonly value: string;
   /** Whether the client waits out an outage even before it has seen another client ahead in the line. */
-  readonly waitsAtOnce?: boolean;
+  readonly retriesFromStart?: boolean;
 }
 
 async function waitAndRun<T>(

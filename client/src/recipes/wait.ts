@@ -6,7 +6,7 @@ import { passes } from "../retry.ts";
 /** The delay after a failure. */
 const againMs = 200;
 
-/** The store has lost what the attempt began with, after a long outage or because it is a new cluster. */
+/** The store lacks the attempt's session, lease or revision, after a long outage or because it is a new cluster. */
 const outdated: ReadonlySet<Reason> = new Set<Reason>([
   "session-not-found",
   "lease-not-found",

@@ -98,7 +98,7 @@ function sameMarks(view: View, wanted: readonly number[], marked: readonly numbe
 
 /**
  * How many voters may be evicted at once. Each eviction interrupts a store of one or two voters, so there it is allowed
- * only by `spec.drains.mayInterruptService`, and only if the interruption would end.
+ * only by `spec.drains.mayInterruptService`, and only if every voter can start again.
  */
 function bearable(view: View, voters: number): number {
   const mayInterrupt = voters <= 2 && view.input.spec.drainsMayInterruptService && allVotersComeBack(view);

@@ -71,7 +71,7 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
   return notObservedVerdict(view);
 }
 
-/** Such replicas run on their own volumes, so nothing else shows why they elect no leader. */
+/** Names the voters that have lost `store/`. Their pods and claims look healthy, so nothing else shows the cause. */
 function lostStoresNote(view: View, down: readonly number[], voters: number): string {
   const slots = down.filter((index) => {
     const report = view.slot(index)?.report;
