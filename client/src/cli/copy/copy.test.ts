@@ -320,6 +320,21 @@ describe("an import", () => {
     expect(await rstore(to, ["import"], { stdin: cut + text + users })).toMatchObject({ code: 0 });
   });
 
+  test("accepts an incomplete export of a prefix if a complete export of all keys follows", async () => {
+    await fill(from);
+    const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
+    const all = (await rstore(from, ["export"])).stdout;
+    const cut = (text: string) => `${text.split("\n").slice(0, 2).join("\n")}\n`;
+    expect(await rstore(to, ["import"], { stdin: cut(users) + all })).toMatchObject({ code: 0 });
+    expect(await rstore(to, ["import"], { stdin: cut(all) + users })).toMatchObject({ code: 1 });
+  });
+
+  test("reads joined files that each begin with a byte-order mark", async () => {
+    const stdin = '\uFEFF{"key":"a","value":"1"}\n\uFEFF{"key":"b","value":"2"}\n';
+    expect(await rstore(to, ["import"], { stdin })).toMatchObject({ code: 0 });
+    expect(await keysOf(to)).toEqual({ a: "1", b: "2" });
+  });
+
   test.each(["null", "0", '"0"', '"0000000000000000"', '""'])(
     "imports a key with the lease %s as a key without a lease",
     async (lease) => {

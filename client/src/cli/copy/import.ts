@@ -46,13 +46,15 @@ class Exports {
 
   begin({ revision, clusterId, prefix }: ExportHead, line: number): void {
     this.revisions.add(revision);
-    // A repeated export of the same keys makes up for an interrupted one.
     this.#current = `${clusterId} ${Buffer.from(prefix).toString("hex")}`;
     this.#unfinished.set(this.#current, line);
   }
 
+  /** A complete export also replaces earlier, interrupted exports of the same prefix or of a longer one. */
   end(): void {
-    this.#unfinished.delete(this.#current);
+    for (const scope of this.#unfinished.keys()) {
+      if (scope.startsWith(this.#current)) this.#unfinished.delete(scope);
+    }
   }
 
   /** The first lines of the exports that were interrupted. */
@@ -138,7 +140,9 @@ async function readInto(
   const bar = new ProgressBar(context.io, options.dryRun ? "checking" : "importing");
   let lastLine = 0;
   try {
-    for await (const { number, text } of textLines(stream, name)) {
+    for await (const { number, text: raw } of textLines(stream, name)) {
+      // Each of several joined files may begin with a byte-order mark.
+      const text = raw.replace(/^\uFEFF/, "");
       if (text.trim() === "") continue;
       lastLine = number;
       if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
