@@ -166,7 +166,7 @@ function describeWaitForFiles(view: View): string | undefined {
 function describeWaitForPermissions(view: View, due: readonly number[]): string | undefined {
   const slots = due.filter((index) => hasDeniedDirectory(view.slot(index)!));
   if (slots.length === 0) return undefined;
-  return `the rolling change waits until every replica may write to its data directory, because a restart would fail in ${describeSlots(view, slots)}`;
+  return `the rolling change waits until every replica may write to its data directory, because a restart may fail in ${describeSlots(view, slots)}`;
 }
 
 function describeAwaited(view: View, weak: readonly number[]): string {

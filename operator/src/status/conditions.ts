@@ -79,9 +79,9 @@ function lostStoresNote(view: View, down: readonly number[], voters: number): st
   });
   if (slots.length === 0) return "";
   if (slots.length === voters) {
-    return ". Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)";
+    return ". The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)";
   }
-  return `. The folder store/ was lost in ${describeSlots(view, slots)}, and is fetched from a member that has it: keep the claims of all members`;
+  return `. The folder store/ was lost or damaged in ${describeSlots(view, slots)}, and is fetched from a member that has it: keep the claims of all members`;
 }
 
 /** Status learns the members only from a leader. If it is older than the disks, it counts the wrong voters. */

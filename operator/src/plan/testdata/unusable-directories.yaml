@@ -122,7 +122,7 @@ given:
   slots: [ { says: member a }, { says: denied-directory b }, { says: member c } ]
 steps: []
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart would fail in slot 1"
+  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart may fail in slot 1"
   Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
 ---
 title: "a rolling change does not end the only member while it may not write to its data directory"
@@ -133,7 +133,7 @@ given:
   slots: [ { says: denied-directory a } ]
 steps: []
 conditions:
-  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart would fail in slot 0"
+  Progressing: "True RollingWaits: the rolling change waits until every replica may write to its data directory, because a restart may fail in slot 0"
   Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
 ---
 title: "without a leader, a member that may not write to its data directory is not restarted for a new template"
@@ -198,9 +198,9 @@ given:
   slots: [ { says: lost-store a }, { says: leaderless b }, { says: lost-store c } ]
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged in slots 0, 2, and is fetched from a member that has it: keep the claims of all members"
 ---
 title: "the status advises a restore when all voters have started without their stores"
 given:
@@ -213,9 +213,9 @@ given:
   slots: [ { says: lost-store a }, { says: lost-store b }, { says: lost-store c } ]
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. Every voter has lost the folder store/ on its volume, so waiting does not help: restore a backup (docs/guide/backup.md)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)"
 ---
 title: "a scale-in to three does not remove the only members that have their files"
 given:
