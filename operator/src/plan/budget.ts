@@ -22,7 +22,7 @@ import { reportedId, survivesRestart, type View } from "./view.ts";
  */
 export function planBudget(view: View, proposal?: Proposal, wanted?: number): readonly Step[] {
   const { configuration } = view;
-  if (configuration === undefined) return [];
+  if (configuration === undefined) return planUnobservedBudget(view);
   const { budget, status } = view.input;
   const now = configuration.members.filter(({ kind }) => kind !== "learner").map(({ id }) => id);
   const targets = [status.change?.voters, proposal?.latch?.voters].flatMap((voters) =>
@@ -48,6 +48,16 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
     .sort((a, b) => a - b);
   const isMarked = budget !== undefined && sameMarks(view, voters, budget.voters);
   if (budget?.minAvailable === minAvailable && isMarked) return [];
+  return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
+}
+
+/** Without a configuration the budget stays as it is, unless it permits an interruption from which a voter would not return. */
+function planUnobservedBudget(view: View): readonly Step[] {
+  const { budget } = view.input;
+  if (budget === undefined || allComeBack(view, budget.voters)) return [];
+  const { voters } = budget;
+  const minAvailable = majority(voters.length);
+  if (budget.minAvailable >= minAvailable) return [];
   return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
 }
 
@@ -101,13 +111,14 @@ function sameMarks(view: View, wanted: readonly number[], marked: readonly numbe
  * only by `spec.drains.mayInterruptService`, and only if every voter can start again.
  */
 function bearable(view: View, voters: number): number {
-  const mayInterrupt = voters <= 2 && view.input.spec.drainsMayInterruptService && allVotersComeBack(view);
+  const slots = view.voters.flatMap(({ id }) => view.slotOf(id) ?? []);
+  const mayInterrupt = voters <= 2 && view.input.spec.drainsMayInterruptService && allComeBack(view, slots);
   return voters - majority(voters) + (mayInterrupt ? 1 : 0);
 }
 
-function allVotersComeBack(view: View): boolean {
-  return view.voters.every(({ id }) => {
-    const slot = view.slot(view.slotOf(id) ?? -1);
+function allComeBack(view: View, slots: readonly number[]): boolean {
+  return slots.every((index) => {
+    const slot = view.slot(index);
     return slot === undefined || survivesRestart(slot);
   });
 }

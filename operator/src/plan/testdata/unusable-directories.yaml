@@ -176,6 +176,35 @@ steps:
 conditions:
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
+title: "mayInterruptService permits no drain while the only member runs on a deleted claim and does not answer"
+given:
+  spec: { replicas: 1, drainsMayInterruptService: true }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  budget: { minAvailable: 0, voters: [ 0 ] }
+  slots: [ { says: silent 30, claim: deleting } ]
+steps:
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "mayInterruptService still permits a drain while the only member does not answer"
+given:
+  spec: { replicas: 1, drainsMayInterruptService: true }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  budget: { minAvailable: 0, voters: [ 0 ] }
+  slots: [ { says: silent 30 } ]
+steps: []
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
 title: "mayInterruptService permits no drain while the only member may not write to its data directory"
 given:
   spec: { replicas: 1, drainsMayInterruptService: true }
