@@ -55,7 +55,7 @@ test("a stream that is served does not end the outage of a stuck one, until that
 test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([
   ["lead", (client, signal) => lead(client, "billing", () => {}, { value: "a", signal })],
   ["take", (client, signal) => new Queue(client, "mail").take(() => {}, { signal })],
-])("%s reports an outage, which a served stream does not end until the wait is canceled", async (_, wait) => {
+])("while %s is stuck, the progress of a stream does not end the outage", async (_, wait) => {
   const onOutage = vi.fn();
   const client = clientOf(["http://localhost:1"], { onOutage });
   vi.spyOn(client.calls.leases, "grant").mockRejectedValue(noLeader);

@@ -13,7 +13,7 @@ const outdated: ReadonlySet<Reason> = new Set<Reason>([
   "future-revision",
 ]);
 
-/** One wait for a turn or a job, which begins again after failures and reports them as an outage. */
+/** Retries the attempts of one wait for a turn or a job, and reports their failures as an outage. */
 export class Wait {
   readonly #calls: Calls;
 

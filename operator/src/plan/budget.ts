@@ -51,7 +51,7 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
   return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
 }
 
-/** Without a configuration the budget stays as it is, unless it permits an interruption from which a voter would not return. */
+/** If no member reports a configuration, the budget only rises: to a majority, when a voter could not start again. */
 function planUnobservedBudget(view: View): readonly Step[] {
   const { budget } = view.input;
   if (budget === undefined || allComeBack(view, budget.voters)) return [];

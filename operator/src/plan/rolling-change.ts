@@ -162,7 +162,7 @@ function describeWaitForFiles(view: View): string | undefined {
   return `the rolling change waits until ${awaited}, because a restart would lose the data of ${describeSlots(view, slots)}`;
 }
 
-/** Why the change must wait for members that could not open their files after a restart. Undefined if none is due. */
+/** Why the change must wait, if a member that is due for a restart lacks the permission to open its files. */
 function describeWaitForPermissions(view: View, due: readonly number[]): string | undefined {
   const slots = due.filter((index) => hasDeniedDirectory(view.slot(index)!));
   if (slots.length === 0) return undefined;

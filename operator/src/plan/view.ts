@@ -158,12 +158,12 @@ export function isDataGoing(slot: Slot): boolean {
   return isDiskGoing(slot) || hasLostDirectory(slot);
 }
 
-/** Whether the replica runs, but could not open its files again. */
+/** Whether the replica runs with open files, and no longer has the permission to open them. */
 export function hasDeniedDirectory({ report }: Slot): boolean {
   return report.kind === "member" && report.directory === "denied";
 }
 
-/** Whether the member would come back after the end of its process, as far as its data is concerned. */
+/** Whether a new process would find the member's data, and have the permission to open it. */
 export function survivesRestart(slot: Slot): boolean {
   return !isDataGoing(slot) && !hasDeniedDirectory(slot);
 }
