@@ -244,7 +244,8 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
     await expect.poll(() => launched.output, { timeout: 60_000 }).toMatch(/^\d+\n/);
     const inner = Number.parseInt(launched.output, 10);
     replicas.push(inner);
-    await expect.poll(() => isAlive(inner), { timeout: 10_000 }).toBe(false);
+    // With `--import` the replica loads its sources instead of the bundle, and may notice the end only afterwards.
+    await expect.poll(() => isAlive(inner), { timeout: 60_000 }).toBe(false);
   });
 });
 
