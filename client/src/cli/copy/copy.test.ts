@@ -285,7 +285,7 @@ describe("an import", () => {
     });
   });
 
-  test("that fails on a pipe names the revision at which a new export has the same lines", async () => {
+  test("names the revision for a new export after a failure, if it reads a pipe", async () => {
     await fill(from);
     const stdin = `${(await rstore(from, ["export"])).stdout.split("\n").slice(0, 3).join("\n")}\n{"key`;
     const { revision } = JSON.parse(stdin.split("\n")[0]!).export;
@@ -300,7 +300,7 @@ describe("an import", () => {
     expect((await rstore(to, ["import", file])).stderr).toMatch(/--from-line 4\n$/);
   });
 
-  test("from a pipe names no revision if the exports in it have different revisions", async () => {
+  test("names no revision after a failure, if the exports in its pipe have different revisions", async () => {
     const exportAt = (revision: number) =>
       `{"export":{"revision":${revision},"clusterId":"c1","prefix":""}}\n${lines[0]}\n{"end":{}}\n`;
     expect((await rstore(to, ["import"], { stdin: `${exportAt(5)}${exportAt(9)}{"key` })).stderr).toContain(
@@ -308,7 +308,7 @@ describe("an import", () => {
     );
   });
 
-  test("of several exports fails if one is incomplete, unless the same export follows in full", async () => {
+  test("fails if one of several exports is incomplete, unless the same export follows in full", async () => {
     await fill(from);
     const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
     const text = (await rstore(from, ["export", "--prefix", "text"])).stdout;
@@ -327,6 +327,15 @@ describe("an import", () => {
     const cut = (text: string) => `${text.split("\n").slice(0, 2).join("\n")}\n`;
     expect(await rstore(to, ["import"], { stdin: cut(users) + all })).toMatchObject({ code: 0 });
     expect(await rstore(to, ["import"], { stdin: cut(all) + users })).toMatchObject({ code: 1 });
+  });
+
+  test("stops when too many exports are incomplete", async () => {
+    const head = (at: number) => `{"export":{"revision":5,"clusterId":"c${at}","prefix":""}}\n`;
+    const stdin = Array.from({ length: 1001 }, (_, at) => head(at)).join("");
+    expect(await rstore(to, ["import"], { stdin })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("line 1001: more than 1,000 exports have no end"),
+    });
   });
 
   test("reads joined files that each begin with a byte-order mark", async () => {

@@ -8,7 +8,8 @@ import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
-import { type ExportHead, endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
+import { JoinedExports, unfinishedMax } from "./joined-exports.ts";
+import { endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
 import { openSource, type Source } from "./open-source.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
@@ -36,33 +37,6 @@ interface Counts {
   leased: number;
 }
 
-/** The exports in the input, which may be several files joined by `cat`. */
-class Exports {
-  /** The revisions of all exports so far. */
-  readonly revisions = new Set<bigint>();
-  /** The first line of each export that has no end yet, by its cluster and prefix. */
-  readonly #unfinished = new Map<string, number>();
-  #current = "";
-
-  begin({ revision, clusterId, prefix }: ExportHead, line: number): void {
-    this.revisions.add(revision);
-    this.#current = `${clusterId} ${Buffer.from(prefix).toString("hex")}`;
-    this.#unfinished.set(this.#current, line);
-  }
-
-  /** A complete export also replaces earlier, interrupted exports of the same prefix or of a longer one. */
-  end(): void {
-    for (const scope of this.#unfinished.keys()) {
-      if (scope.startsWith(this.#current)) this.#unfinished.delete(scope);
-    }
-  }
-
-  /** The first lines of the exports that were interrupted. */
-  get unfinishedLines(): readonly number[] {
-    return [...this.#unfinished.values()];
-  }
-}
-
 /** Puts the keys of an export into the store, many at once. If it fails, it reports the last line that was imported. */
 export async function importKeys(context: CommandContext, options: ImportOptions): Promise<void> {
   const { file, dryRun } = options;
@@ -73,7 +47,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
-  const exports = new Exports();
+  const exports = new JoinedExports();
   // `readInto` may not listen for errors yet, and an error without a listener would end the process.
   const stopReading = (): void => void source.stream.on("error", () => {}).destroy(new Error("stopped"));
   let endedBy: NodeJS.Signals | undefined;
@@ -127,7 +101,7 @@ interface Reading {
   readonly context: CommandContext;
   readonly options: ImportOptions;
   readonly counts: Counts;
-  readonly exports: Exports;
+  readonly exports: JoinedExports;
 }
 
 /** Resolves when every key has been added. */
@@ -148,9 +122,12 @@ async function readInto(
       if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
       const line = parseExportLine(text);
       if (typeof line === "string") throw lineError(name, number, line);
-      if (line.type === "head") exports.begin(line.head, number);
-      else if (line.type === "end") exports.end();
-      else for (const one of line.keys) await add(window, number, one, options, counts);
+      if (line.type === "end") exports.end();
+      else if (line.type !== "head") {
+        for (const one of line.keys) await add(window, number, one, options, counts);
+      } else if (!exports.begin(line.head, number)) {
+        throw lineError(name, number, `more than ${numberText(unfinishedMax)} exports have no end`);
+      }
       bar.show(counts.imported, undefined, size && (stream.bytesRead ?? 0) / size);
     }
   } finally {
@@ -201,11 +178,9 @@ async function put(
 }
 
 /** A command that feeds a pipe prints different lines in its next run, if keys were added or deleted meanwhile. */
-function inputAdvice({ size }: Source, { revisions }: Exports): string {
+function inputAdvice({ size }: Source, { revision }: JoinedExports): string {
   if (size !== undefined) return "";
-  const [revision, ...others] = revisions;
-  // No single revision repeats exports that were made at different revisions.
-  return revision === undefined || others.length > 0
+  return revision === undefined
     ? " and the same input. If the input may have changed, import all of it again"
     : ` and the same input. A new export needs --revision ${revision}, or keys may be skipped`;
 }
