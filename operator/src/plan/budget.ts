@@ -111,9 +111,9 @@ function sameMarks(view: View, wanted: readonly number[], marked: readonly numbe
  * only by `spec.drains.mayInterruptService`, and only if every voter can start again.
  */
 function bearable(view: View, voters: number): number {
+  if (voters > 2) return voters - majority(voters);
   const slots = view.voters.flatMap(({ id }) => view.slotOf(id) ?? []);
-  const mayInterrupt = voters <= 2 && view.input.spec.drainsMayInterruptService && allComeBack(view, slots);
-  return voters - majority(voters) + (mayInterrupt ? 1 : 0);
+  return view.input.spec.drainsMayInterruptService && allComeBack(view, slots) ? 1 : 0;
 }
 
 function allComeBack(view: View, slots: readonly number[]): boolean {

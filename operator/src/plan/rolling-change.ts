@@ -149,8 +149,8 @@ export function planRollingChange(goal: Goal): Outcome {
 }
 
 /**
- * Why the change must wait for members that have lost their files: they don't come back after a restart. Undefined if
- * the other voters are a majority, which can replace them.
+ * A member that has lost its files does not come back after a restart. Returns undefined if the other voters are a
+ * majority, because they can replace it.
  */
 function describeWaitForFiles(view: View): string | undefined {
   const size = view.voters.length;
@@ -162,7 +162,7 @@ function describeWaitForFiles(view: View): string | undefined {
   return `the rolling change waits until ${awaited}, because a restart would lose the data of ${describeSlots(view, slots)}`;
 }
 
-/** Why the change must wait, if a member that is due for a restart lacks the permission to open its files. */
+/** A member that may not open its files does not come back after a restart. Returns undefined if none of them is due. */
 function describeWaitForPermissions(view: View, due: readonly number[]): string | undefined {
   const slots = due.filter((index) => hasDeniedDirectory(view.slot(index)!));
   if (slots.length === 0) return undefined;

@@ -1,3 +1,4 @@
+import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
 import type { Clock } from "./clock.ts";
 
@@ -13,7 +14,9 @@ const subjects: readonly RegExp[] = [
   ]),
   /^this replica is the only voter of its cluster/,
   /^(the disk is almost full|the store has reached its quota)/,
-  /^(no leader is known|has no connection to|has not caught up|is behind the leader|removed from the cluster|the store was lost|stopping)/,
+  new RegExp(
+    `^(no leader is known|has no connection to|has not caught up|is behind the leader|removed from the cluster|the ${problemPhrases.storeLost}|stopping)`,
+  ),
 ];
 
 interface ProblemWatchParts {
