@@ -38,7 +38,8 @@ test("a full overlay is flushed, although the settings permit more bytes and mor
     for (let bytes = 0; bytes <= OVERLAY_MAX_BYTES; bytes += put.value.length) {
       await member.writes.write([put], { deadlineMs: soon(), forward: false });
     }
-    expect(member.machine.store.overlay.bytes).toBeLessThan(OVERLAY_MAX_BYTES);
+    // The last write is the one that fills the overlay if the first flush after the start has taken a write along.
+    await expect.poll(() => member.machine.store.overlay.bytes).toBeLessThan(OVERLAY_MAX_BYTES);
   } finally {
     await close();
   }
