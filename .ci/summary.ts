@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import type { Failure, FileDuration } from "../proto/testing/results-file.ts";
 
 const SLOWEST_FILES = 15;
+const CAUSE_MAX_CHARACTERS = 400;
 
 interface Results {
   failures: Failure[];
@@ -103,7 +104,10 @@ if (RSTORE_SAMPLE_BY !== undefined && (failedTests.length > 0 || steps.some(({ f
       `This run had RSTORE_SAMPLE_BY=${RSTORE_SAMPLE_BY}. See "A failure that seems unrelated" in CONTRIBUTING.md.`,
   );
 }
-for (const { where } of failedTests) console.log(`FAILED: ${where}`);
+// The first failure of a file often causes the later ones, so it comes last.
+for (const { where, text } of failedTests.toReversed()) {
+  console.log(`FAILED: ${where}: ${text.replace(/\s+/g, " ").slice(0, CAUSE_MAX_CHARACTERS)}`);
+}
 if (totals.failed === 0) totals.failed = failures.length + failedTests.length;
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed > 0 ? 1 : 0;

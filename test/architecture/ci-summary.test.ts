@@ -64,8 +64,11 @@ it("the summary of CI names the slowest test files", () => {
   expect(summary).toMatch(/slowest test files.*\n +\d+ {2}proto\/a\.test\.ts\n/);
 });
 
-it("the summary of CI ends with the names of all failed tests", () => {
-  expect(summary).toMatch(/\nFAILED: proto\/a\.test\.ts > command\n(FAILED: .*\n)+\d+ passed.*\n$/);
+it("the summary of CI ends with a line for each failed test and its error, the first failure last", () => {
+  expect(summary).toMatch(
+    /> cause: Error: fetch failed.*\n(FAILED: .*\n)*FAILED: .* > command: .*has no leader.*\n/,
+  );
+  expect(summary).toMatch(/\nFAILED: .*\n\d+ passed.*\n$/);
 });
 
 it("the summary of CI names what chose its cases, and the section that says how to repeat them", () => {
