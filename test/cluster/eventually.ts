@@ -2,8 +2,13 @@ import { setTimeout as timer } from "node:timers/promises";
 
 export interface EventuallyOptions {
   readonly timeoutMs?: number;
+  /** By default a tenth of the time that has passed, within limits. */
   readonly intervalMs?: number;
 }
+
+/** A probe that calls three replicas at the shortest interval takes half a core from them. */
+const intervalMinMs = 25;
+const intervalMaxMs = 250;
 
 /**
  * Calls the probe until it returns a value other than undefined and false. If the probe throws, it is called again. At
@@ -14,8 +19,8 @@ export async function eventually<T>(
   probe: () => Promise<T | undefined | false> | T | undefined | false,
   options: EventuallyOptions = {},
 ): Promise<T> {
-  const { timeoutMs = 60_000, intervalMs = 25 } = options;
-  const deadlineMs = performance.now() + timeoutMs;
+  const { timeoutMs = 60_000, intervalMs } = options;
+  const beganMs = performance.now();
   let last: unknown;
   for (;;) {
     try {
@@ -25,10 +30,11 @@ export async function eventually<T>(
     } catch (error) {
       last = error;
     }
-    if (performance.now() >= deadlineMs) {
+    const passedMs = performance.now() - beganMs;
+    if (passedMs >= timeoutMs) {
       const why = last === undefined ? "" : `: ${last instanceof Error ? last.message : String(last)}`;
       throw new Error(`not within ${timeoutMs} ms: ${what}${why}`, { cause: last });
     }
-    await timer(intervalMs);
+    await timer(intervalMs ?? Math.min(Math.max(passedMs / 10, intervalMinMs), intervalMaxMs));
   }
 }

@@ -6,7 +6,7 @@ import { opensslAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, it, onTestFinished } from "vitest";
 import { buildPrograms } from "../kubernetes/programs.ts";
 import { Imitation } from "../kubernetes/stand-in/imitation.ts";
-import { startWriters } from "./writers.ts";
+import { lightLoad, startWriters } from "./writers.ts";
 
 it("members follow the intermediate authority of a company without a failed call, and refuse its other ones", {
   timeout: 600_000,
@@ -27,7 +27,7 @@ it("members follow the intermediate authority of a company without a failed call
 
   const client = new Client({ endpoints: imitation.urls, tls: { ca: root.cert }, timeoutMs: 60_000 });
   onTestFinished(() => client.close());
-  const writers = startWriters(client, 3);
+  const writers = startWriters(client, 3, lightLoad);
   // After the copy of the new authority, after each of the members' three steps, and when clients are given both authorities.
   expect(await imitation.replaceAuthority(() => give(next))).toBe(5);
   expect(await writers.stop()).toEqual([]);

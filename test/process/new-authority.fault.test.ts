@@ -3,7 +3,7 @@ import { Client } from "@rstore/client";
 import { expect, it, onTestFinished } from "vitest";
 import { buildPrograms } from "../kubernetes/programs.ts";
 import { Imitation } from "../kubernetes/stand-in/imitation.ts";
-import { startWriters } from "./writers.ts";
+import { lightLoad, startWriters } from "./writers.ts";
 
 const issuer = "https://issuer";
 const site = "system:serviceaccount:web:site";
@@ -39,7 +39,7 @@ it("members and clients go over to a new authority without a failed call, while 
     auth: { token: () => tokenOf(site) },
   });
   onTestFinished(() => client.close());
-  const writers = startWriters(client, 3);
+  const writers = startWriters(client, 3, lightLoad);
   // After the new authority, after each of the members' three steps, and when clients are given both authorities.
   expect(await imitation.replaceAuthority()).toBe(5);
   expect(await writers.stop()).toEqual([]);

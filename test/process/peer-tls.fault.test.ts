@@ -16,7 +16,7 @@ import { replicaBinary } from "../cluster/replica-process.ts";
 import { type CallerCertificate, membershipAt } from "../cluster/services.ts";
 import { shortCertificates } from "../cluster/short-certificates.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
-import { startWriters } from "./writers.ts";
+import { lightLoad, startWriters } from "./writers.ts";
 
 const run = promisify(execFile);
 const rstore = fileURLToPath(new URL("../../client/bin/rstore.js", import.meta.url));
@@ -140,7 +140,7 @@ describe.skipIf(announced(missing))("a cluster of version 0.1.0", () => {
     const oldBinary = `${released}/replica/bin/rstore-replica.js`;
     const cluster = await clusterForTest(3, { binary: oldBinary });
     const tls = await shortCertificates();
-    const writers = startWriters(cluster.client(), 5);
+    const writers = startWriters(cluster.client(), 5, lightLoad);
     const replace = async (at: number, mode: "optional" | "required" | "old"): Promise<void> => {
       const replica = cluster.replica(at);
       expect(await replica.stop()).toBe(0);

@@ -6,7 +6,7 @@ import { eventually } from "../cluster/eventually.ts";
 import { checkOutReleased, missingHistory } from "../cluster/released.ts";
 import { replicaBinary } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
-import { startWriters } from "./writers.ts";
+import { lightLoad, startWriters } from "./writers.ts";
 
 const released = checkOutReleased();
 const missing = released === undefined && missingHistory;
@@ -17,7 +17,7 @@ describe.skipIf(announced(missing))("replicas of version 0.1.0", () => {
   it("are replaced one at a time, including a partial rollback, without a failed or lost write", async () => {
     const cluster = await clusterForTest(3, { binary: oldBinary });
     for (let at = 0; at < 100; at++) await cluster.write(`before/${at}`, `${at}`);
-    const writers = startWriters(cluster.client(), 5);
+    const writers = startWriters(cluster.client(), 5, lightLoad);
     const replace = async (at: number, binary: string): Promise<void> => {
       const replica = cluster.replica(at);
       expect(await replica.stop()).toBe(0);

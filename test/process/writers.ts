@@ -1,7 +1,11 @@
+import { setTimeout as timer } from "node:timers/promises";
 import type { Client } from "@rstore/client";
 
-/** Writes without pauses until it is stopped, and records every failure. */
-export function startWriters(client: Client, count: number) {
+/** For long tests: writers without a pause take all processor time, which slows down the starts of replicas. */
+export const lightLoad = { pauseMs: 50 };
+
+/** Writes until it is stopped, and records every failure. */
+export function startWriters(client: Client, count: number, { pauseMs = 0 } = {}) {
   const failures: unknown[] = [];
   let written = 0;
   let stopped = false;
@@ -13,6 +17,7 @@ export function startWriters(client: Client, count: number) {
       } catch (error) {
         failures.push(error);
       }
+      if (pauseMs > 0) await timer(pauseMs);
     }
   };
   const all = Promise.all(Array.from({ length: count }, (_, at) => writer(at)));
