@@ -46,7 +46,7 @@ function partOf(mode: string): string | undefined {
 }
 
 /** Scenarios that run at the same time. With more of them, their stores don't settle in time on two busy cores. */
-const lanes: Readonly<Record<string, number>> = { kubernetes: 4, cluster: 3 };
+const lanes: Readonly<Record<string, number>> = { kubernetes: 4, cluster: 2 };
 
 export default defineConfig(({ mode }) => {
   const files = modes[mode];

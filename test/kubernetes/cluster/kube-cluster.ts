@@ -1,4 +1,8 @@
 import { execFile } from "node:child_process";
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { kind, plural } from "@rstore/operator/internal/api/v1alpha1/custom-resource-definition";
 import { createKubeClient, type KubeClient } from "@rstore/operator/internal/kube/kube-client";
@@ -19,7 +23,8 @@ const testLabel = "rstore.dev/test";
 export class KubeCluster {
   readonly environment: Environment = clusterEnvironment();
   readonly kubectl = new Kubectl({ kubectl: "kubectl", kubeconfig: this.environment.kubeconfig });
-  readonly client: KubeClient = createKubeClient(kubeConfigFromEnvironment(), {
+  readonly #config = kubeConfigFromEnvironment();
+  readonly client: KubeClient = createKubeClient(this.#config, {
     fieldManager: "rstore-test",
     plurals: { [kind]: plural },
   });
@@ -30,6 +35,17 @@ export class KubeCluster {
   async helm(...args: readonly string[]): Promise<string> {
     const { stdout } = await exec("helm", [...args], { maxBuffer: 16 * 1024 * 1024 });
     return stdout;
+  }
+
+  /** Like `kubectl get --raw`, whose start is too costly for a poll. */
+  async getRaw(path: string): Promise<string> {
+    const options = {};
+    await this.#config.applyToHTTPSOptions(options);
+    const call = get(`${this.#config.getCurrentCluster()?.server}${path}`, options);
+    const [response] = (await once(call, "response")) as [IncomingMessage];
+    const body = await text(response);
+    if (response.statusCode !== 200) throw new Error(`GET ${path}: ${response.statusCode}: ${body}`);
+    return body;
   }
 
   async nodes(): Promise<readonly string[]> {

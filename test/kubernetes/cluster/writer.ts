@@ -67,7 +67,7 @@ export class Writer {
   /** Calls through the API server, which works from outside of the cluster. */
   async #ask<T>(path: string): Promise<T> {
     const url = `/api/v1/namespaces/${this.#namespace}/pods/http:writer:${port}/proxy/${path}`;
-    return JSON.parse(await this.#cluster.kubectl.run("get", "--raw", url)) as T;
+    return JSON.parse(await this.#cluster.getRaw(url)) as T;
   }
 }
 

@@ -11,7 +11,7 @@ const registerPrefix = "reg/";
 const operationsPerRound = 200;
 const registersPerRound = 4;
 /** Pause of a worker between operations, which leaves the machine to the replicas. */
-const thinkMs = 25;
+const thinkMs = 75;
 /** Includes the retries of the client library. A call that takes longer counts as failed. */
 export const callTimeoutMs = 10_000;
 
