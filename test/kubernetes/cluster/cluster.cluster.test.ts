@@ -46,7 +46,21 @@ beforeAll(async () => {
 
 afterAll(() => console.log(["", ...measurements()].join("\n  ")));
 
-/** Runs a test in its own namespace. If the test fails, keeps the namespace and prints the replicas' logs. */
+/** Deletes the store after its test. If the test fails, prints the logs and keeps the store. */
+async function lastUse(store: TestStore, test: () => Promise<void>): Promise<void> {
+  try {
+    await test();
+  } catch (error) {
+    console.error(`The logs of the operators:\n${await release.logs()}`);
+    console.error(`The logs of the replicas in ${store.namespace}:\n${await store.logs()}`);
+    // Its load would make later tests fail, too.
+    await store.delete("pod", "writer").catch(() => {});
+    throw error;
+  }
+  await cluster.deleteNamespace(store.namespace);
+}
+
+/** Runs a test with a new store in its own namespace. */
 async function withStore(
   name: string,
   scenario: (store: TestStore) => Promise<void>,
@@ -55,14 +69,10 @@ async function withStore(
 ): Promise<void> {
   await release.ensureCurrent();
   const store = new TestStore(cluster, `rstore-${name}`, storageClass);
-  try {
+  await lastUse(store, async () => {
     await applyThree(store, safeNode, spec);
     await scenario(store);
-  } catch (error) {
-    console.error(`The logs of the replicas in ${store.namespace}:\n${await store.logs()}`);
-    throw error;
-  }
-  await cluster.deleteNamespace(store.namespace);
+  });
 }
 
 describe("the chart", () => {
@@ -134,12 +144,12 @@ describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
     },
   );
 
-  it("rolls out new resources and the image of this version", async () => {
-    if (cluster.environment.all) await keepImageAfterMistake(upgraded);
-    await rollThrough(upgraded, "new resources", { resources: { requests: { memory: "96Mi" } } });
-    await rollThrough(upgraded, "a new image", { image: imageText(cluster.environment.replicaImage) });
-    await cluster.deleteNamespace(upgraded.namespace);
-  });
+  it("rolls out new resources and the image of this version", () =>
+    lastUse(upgraded, async () => {
+      if (cluster.environment.all) await keepImageAfterMistake(upgraded);
+      await rollThrough(upgraded, "new resources", { resources: { requests: { memory: "96Mi" } } });
+      await rollThrough(upgraded, "a new image", { image: imageText(cluster.environment.replicaImage) });
+    }));
 
   scenario("allows drains that it can bear, at each size", () =>
     withStore("drains", async (store) => {

@@ -16,6 +16,7 @@ const exec = promisify(execFile);
 /** Namespace and name of the operator's release. */
 export const releaseName = "rstore";
 export const operatorNamespace = "rstore-system";
+export const operatorSelector = "app.kubernetes.io/name=rstore-operator";
 
 const testLabel = "rstore.dev/test";
 
@@ -88,7 +89,7 @@ export class KubeCluster {
       name: releaseName,
     });
     const pod = found?.spec?.holderIdentity?.split("_")[0];
-    const which = pod === undefined || pod === "" ? ["-l", "app.kubernetes.io/name=rstore-operator"] : [pod];
+    const which = pod === undefined || pod === "" ? ["-l", operatorSelector] : [pod];
     await this.kubectl.run(
       ...["delete", "pod", "-n", operatorNamespace, "--wait=false", "--ignore-not-found"],
       ...which,

@@ -3,7 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { ImageName } from "./environment.ts";
-import { type KubeCluster, operatorNamespace, releaseName as release } from "./kube-cluster.ts";
+import {
+  type KubeCluster,
+  operatorNamespace,
+  operatorSelector,
+  releaseName as release,
+} from "./kube-cluster.ts";
 
 const chartFolder = fileURLToPath(new URL("../../../charts/rstore", import.meta.url));
 
@@ -56,8 +61,20 @@ export class OperatorRelease {
     return this.cluster.helm("test", release, "-n", operatorNamespace, "--timeout", "180s");
   }
 
-  async uninstall(): Promise<void> {
-    await this.cluster.helm("uninstall", release, "-n", operatorNamespace, "--wait", "--timeout", "180s");
+  /** Installs the operator again after the check, also if that fails: later tests need it. */
+  async whileUninstalled(check: () => Promise<void>): Promise<void> {
+    try {
+      await this.cluster.helm("uninstall", release, "-n", operatorNamespace, "--wait", "--timeout", "180s");
+      await check();
+    } finally {
+      await this.install();
+    }
+  }
+
+  /** The last lines of the log of each operator. Never rejects. */
+  logs(): Promise<string> {
+    const args = ["logs", "-n", operatorNamespace, "--selector", operatorSelector, "--prefix", "--tail=60"];
+    return this.cluster.kubectl.run(...args).catch(String);
   }
 
   async #install(

@@ -27,16 +27,16 @@ export async function uninstallAndInstall(
 ): Promise<void> {
   const before = await podsOf(stores);
   const marks = await Promise.all(stores.map(async (store) => (await store.writer.pulse()).nowMs));
-  await release.uninstall();
-  const crd = await release.cluster.kubectl.run("get", "crd", "replicatedstores.rstore.dev", "-o", "name");
-  expect(crd.trim(), "kept, and every store with it").not.toBe("");
-  for (const [i, store] of stores.entries()) {
-    const { nowMs } = await store.writer.pulse();
-    await store.eventually("serves on", async () => (await store.writer.pulse(nowMs)).succeeded > 50);
-    expect((await store.writer.pulse(marks[i]!)).failures).toEqual([]);
-  }
-  expect(await podsOf(stores)).toEqual(before);
-  await release.install();
+  await release.whileUninstalled(async () => {
+    const crd = await release.cluster.kubectl.run("get", "crd", "replicatedstores.rstore.dev", "-o", "name");
+    expect(crd.trim(), "kept, and every store with it").not.toBe("");
+    for (const [i, store] of stores.entries()) {
+      const { nowMs } = await store.writer.pulse();
+      await store.eventually("serves on", async () => (await store.writer.pulse(nowMs)).succeeded > 50);
+      expect((await store.writer.pulse(marks[i]!)).failures).toEqual([]);
+    }
+    expect(await podsOf(stores)).toEqual(before);
+  });
   await awaitLook(stores);
   for (const store of stores) await expectSettled(store, { replicas: 3 });
   expect(await podsOf(stores)).toEqual(before);

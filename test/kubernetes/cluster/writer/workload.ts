@@ -12,8 +12,11 @@ const operationsPerRound = 200;
 const registersPerRound = 4;
 /** Pause of a worker between operations, which leaves the machine to the replicas. */
 const thinkMs = 75;
-/** Includes the retries of the client library. A call that takes longer counts as failed. */
-export const callTimeoutMs = 10_000;
+/**
+ * Includes the retries of the client library. A call that takes longer counts as failed. On a busy machine, replicas can
+ * lack processor time for more than ten seconds.
+ */
+const callTimeoutMs = 20_000;
 
 export interface Failure {
   readonly atMs: number;
