@@ -12,6 +12,7 @@ import { describeSlots, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   hasLostDirectory,
+  hasLostStore,
   isDataGoing,
   orderedSlots,
   recordedVoters,
@@ -36,7 +37,12 @@ function remainsOf(view: View): Remains {
   const awaited: Slot[] = [];
   for (const slot of slotsWithData(view)) {
     const { index, report } = slot;
-    if (report.kind === "member" && report.logEnd !== undefined && !isDataGoing(slot)) {
+    if (
+      report.kind === "member" &&
+      report.logEnd !== undefined &&
+      !isDataGoing(slot) &&
+      !hasLostStore(slot)
+    ) {
       disks.push({ slot: index, memberId: report.memberId, ...report.logEnd });
     } else if (isDiskLost(slot)) lost.push(slot);
     else awaited.push(slot);
@@ -145,11 +151,13 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
   }
   // The disk of such a member ends with its process, and may be the last copy of the data.
   const going = awaited.filter((slot) => slot.report.kind === "member" && isDataGoing(slot));
-  const staying = awaited.filter((slot) => !going.includes(slot));
+  const fetching = awaited.filter((slot) => !going.includes(slot) && hasLostStore(slot));
+  const staying = awaited.filter((slot) => !going.includes(slot) && !fetching.includes(slot));
   const mute = staying.filter(({ report }) => report.kind === "member" && report.leaderless);
   const others = staying.filter((slot) => !mute.includes(slot));
   const advice = [
     ...warnOfDeletedData(view, going),
+    ...explainLostStores(view, fetching, disks.length + awaited.length > fetching.length),
     ...(others.length === 0
       ? []
       : [
@@ -162,6 +170,16 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
         ]),
   ];
   return { steps: updateMute(view, mute), findings: [majorityLost([what, ...advice].join(". "))] };
+}
+
+/** A log without its store can't be recovered. The replica can still fetch the store from another disk that is left. */
+function explainLostStores(view: View, slots: readonly Slot[], isOtherLeft: boolean): readonly string[] {
+  if (slots.length === 0) return [];
+  const problem = `The folder store/ was lost or damaged in ${describeSlots(view, indicesOf(slots))}`;
+  const advice = isOtherLeft
+    ? 'has to be fetched from another member first: see "When the majority is lost" in docs/guide/troubleshooting.md'
+    : "no other disk is left: bring back a lost disk, or restore a backup (docs/guide/backup.md)";
+  return [`${problem}, and ${advice}`];
 }
 
 function warnOfDeletedData(view: View, slots: readonly Slot[]): readonly string[] {

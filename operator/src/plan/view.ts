@@ -153,6 +153,11 @@ export function hasLostDirectory({ report }: Slot): boolean {
   return report.kind === "member" && report.directory === "lost";
 }
 
+/** Whether the replica has started without its store, and has not yet fetched one from a peer. */
+export function hasLostStore({ report }: Slot): boolean {
+  return report.kind === "member" && report.isStoreLost === true;
+}
+
 /** Whether the member's data ends with its process, because its claim or its files were deleted. */
 export function isDataGoing(slot: Slot): boolean {
   return isDiskGoing(slot) || hasLostDirectory(slot);

@@ -5,7 +5,7 @@ import type { Finding } from "../plan/outcome.ts";
 import type { Plan } from "../plan/plan.ts";
 import { majority } from "../plan/quorum-guard.ts";
 import { describeSlots } from "../plan/slots.ts";
-import { clusterIdsOf, counted, recordedVoters, reportedId, type View } from "../plan/view.ts";
+import { clusterIdsOf, counted, hasLostStore, recordedVoters, reportedId, type View } from "../plan/view.ts";
 
 interface Verdict {
   readonly status: ConditionStatus;
@@ -65,17 +65,22 @@ function availability(view: View, findings: readonly Finding[]): Verdict {
   if (known.length > 0 && known.length - down.length < majority(known.length)) {
     const slots = down.flatMap(({ id }) => view.slotOf(id) ?? []);
     const message = `${down.length} of ${known.length} voters are down or know no leader: ${describeSlots(view, slots)}`;
-    const notes = lostStoresNote(view, slots, known.length) + unrecordedVotersNote(view);
-    return { status: "False", reason: "NoQuorum", message: message + notes };
+    // If the majority is lost, `Degraded` has the advice: there may be no member to fetch a store from.
+    const stores = isMajorityLost(findings) ? "" : lostStoresNote(view, slots, known.length);
+    return { status: "False", reason: "NoQuorum", message: message + stores + unrecordedVotersNote(view) };
   }
   return notObservedVerdict(view);
+}
+
+function isMajorityLost(findings: readonly Finding[]): boolean {
+  return findings.some(({ reason }) => reason === "MajorityLost");
 }
 
 /** Names the voters that have lost `store/`. Their pods and claims look healthy, so nothing else shows the cause. */
 function lostStoresNote(view: View, down: readonly number[], voters: number): string {
   const slots = down.filter((index) => {
-    const report = view.slot(index)?.report;
-    return report?.kind === "member" && report.isStoreLost === true;
+    const slot = view.slot(index);
+    return slot !== undefined && hasLostStore(slot);
   });
   if (slots.length === 0) return "";
   if (slots.length === voters) {
@@ -158,8 +163,7 @@ function progress(view: View, findings: readonly Finding[]): Verdict {
   if (steps.length > 0) return underWay([...steps, ...found.filter(isStart)]);
   const { change } = input.status;
   // A latch is resolved only with a majority.
-  const isMajorityLost = findings.some(({ reason }) => reason === "MajorityLost");
-  if (change !== undefined && !isMajorityLost)
+  if (change !== undefined && !isMajorityLost(findings))
     return { status: "True", reason: change.kind, message: change.reason };
   const replacing = findings.filter(({ reason }) => reason === "Replacing").slice(0, 1);
   if (replacing.length + found.length > 0) return underWay([...replacing, ...found]);

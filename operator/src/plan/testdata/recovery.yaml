@@ -394,3 +394,33 @@ steps:
 conditions:
   Progressing: "True ChangingMembers: add learners: b2 (slot 1), c2 (slot 2); new members are catching up: slots 1, 2"
   Degraded: "True MembersMissing: 1 of 3 members: new ones are being added"
+---
+title: "the last disk has lost its store: no plan is made, and the claims of the lost disks stay"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-100 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: lost-store a }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and no other disk is left: bring back a lost disk, or restore a backup (docs/guide/backup.md)"
+---
+title: "the plan waits while the disk with the longest log fetches its store from another one"
+given:
+  spec: { replicas: 5, recover: {} }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: d, name: store-3, slot: 3, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: e, name: store-4, slot: 4, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: lost-store a }
+    - { says: leaderless b 60 2@90 }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1, 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and has to be fetched from another member first: see \"When the majority is lost\" in docs/guide/troubleshooting.md"

@@ -46,6 +46,10 @@ test("the advice for a lost majority names no recovery if no directory is left",
   expect(adviceFor(["blank a2", "blank b2", "blank c2"], withVoters("abc"))).not.toContain("recover");
 });
 
+test("the advice for a lost majority names no recovery of a directory that has lost its store", () => {
+  expect(adviceFor(["blank a2", "blank b2", "lost-store c"], withVoters("abc"))).not.toContain("recover");
+});
+
 test("the advice for two clusters names the status, which may be all that is left of one", () => {
   expect(adviceFor(["foreign x", "blank b", "blank c"], withVoters("abc"))).toContain(
     "delete /s/status.json",

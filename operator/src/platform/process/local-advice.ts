@@ -2,6 +2,7 @@ import { shellWord } from "@rstore/proto/program/shell-word";
 import type { Reason } from "../../api/v1alpha1/reasons.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { Finding } from "../../plan/outcome.ts";
+import { hasLostStore } from "../../plan/view.ts";
 import { statusFilePath } from "./status-file.ts";
 import { localCommand } from "./store-folder.ts";
 
@@ -48,7 +49,7 @@ export function withLocalAdvice(finding: Finding, context: AdviceContext): Findi
 
 /** `verb` begins a sentence or continues one. */
 function afterLostMajority(verb: "Put" | "put", { folder, slots, dataDir }: AdviceContext): string {
-  const left = slots.filter(mayHaveData).map(({ index }) => shellWord(dataDir(index)));
+  const left = slots.filter(mayBeRecovered).map(({ index }) => shellWord(dataDir(index)));
   const putBack = `${verb} the lost directories back in place of the blank ones`;
   if (left.length === 0) return `${putBack}. ${startOver(folder)}`;
   const recover =
@@ -58,7 +59,9 @@ function afterLostMajority(verb: "Put" | "put", { folder, slots, dataDir }: Advi
   return `${putBack}. To go on with the data that is left, stop the store, ${recover} and the command that it prints, ${adoptDirectories(folder)}. ${startOver(folder)}`;
 }
 
-function mayHaveData({ kept, claim, report }: Slot): boolean {
+function mayBeRecovered(slot: Slot): boolean {
+  const { kept, claim, report } = slot;
+  if (hasLostStore(slot)) return false;
   return kept && claim !== undefined && report.kind !== "blank" && report.kind !== "removed";
 }
 
