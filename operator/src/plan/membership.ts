@@ -185,7 +185,7 @@ export function isHandoverGivenUp(view: View): boolean {
 
 /**
  * Hands leadership to one of these voters that is alive. The order of preference: fewest attempts, has connections to all
- * live voters, answers the operator, `preferred`, lowest slot.
+ * live voters, answers the operator, reports no problem of its disk, `preferred`, lowest slot.
  */
 export function moveLeadership(
   view: View,
@@ -200,9 +200,10 @@ export function moveLeadership(
     const tries = tried.filter(({ to }) => to === id).length;
     const isConnected = liveUnder(view, id).size === view.live.size;
     return (
-      tries * 1_000 +
-      (isConnected ? 0 : 400) +
-      (isHeard ? 0 : 200) +
+      tries * 1_600 +
+      (isConnected ? 0 : 800) +
+      (isHeard ? 0 : 400) +
+      (hasDiskProblem(view.slot(slot ?? -1)) ? 200 : 0) +
       (preferred(slot) ? 0 : 100) +
       (slot ?? 99)
     );
@@ -212,6 +213,13 @@ export function moveLeadership(
     .sort((a, b) => rank(a) - rank(b))[0];
   if (to === undefined) return undefined;
   return { steps: [{ kind: "transferLeadership", to, slot: view.slotOf(to), reason }] };
+}
+
+/** As a leader, such a member would refuse puts, delay them, or end without a handover. */
+function hasDiskProblem(slot: Slot | undefined): boolean {
+  if (slot?.report.kind !== "member") return false;
+  const { full, isDiskStalled, directory } = slot.report;
+  return full === "disk" || isDiskStalled === true || directory !== undefined;
 }
 
 export function describeMembers(view: View, ids: readonly MemberId[]): string {

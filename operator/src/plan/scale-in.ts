@@ -27,7 +27,7 @@ export function planScaleIn(goal: Goal): Outcome {
   const target = [...rest, ...newcomers];
   const reason = `scale in to ${counted(goal.wanted, "replica")}: remove ${describeMembers(view, victims)}`;
   const withoutVolume = needsReplacementsFirst(goal, target, victims)
-    ? rest.filter((id) => runsOnDeletedData(view, id))
+    ? target.filter((id) => runsOnDeletedData(view, id))
     : [];
   const isSafe = withoutVolume.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
   const proposal = isSafe ? proposeVoters(view, target, reason) : undefined;

@@ -306,3 +306,28 @@ conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True Replacing: replace c by c2 (slot 2)"
   Degraded: "True Replacing: replace c by c2 (slot 2); the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a leader that leaves hands over to a member whose disk is neither full, stalled nor without its files"
+given:
+  spec: { replicas: 4 }
+  configuration: { voters: a b c d e, leader: e }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots: [ { says: no-room a }, { says: stalled b }, { says: lost-directory c }, { says: member d }, { says: member e } ]
+steps:
+  - "transferLeadership d # the leader has to hand over first: scale in to 4 replicas: remove e (slot 4)"
+conditions:
+  Progressing: "True ScalingIn: scale in to 4 replicas: remove e (slot 4)"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
+---
+title: "a scale-in to two waits while a new member that would stay runs on a deleted claim"
+given:
+  spec: { replicas: 2 }
+  configuration: { voters: a c, learners: b, leader: a }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
+  slots: [ { says: member a }, { says: member b, claim: deleting }, { says: member c } ]
+steps:
+  - "latch ChangeMembership a c b @10 # promote to voters: b (slot 1)"
+  - "changeMembership @10 voters a c b # promote to voters: b (slot 1)"
+conditions:
+  Progressing: "True ChangingMembers: promote to voters: b (slot 1)"
+  Degraded: "True ScaleInWaits: the scale-in to 2 replicas waits until these members have new volumes: b (slot 1)"
