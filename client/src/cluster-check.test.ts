@@ -1,5 +1,11 @@
-import { expect, test } from "vitest";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { ListMembersResponseSchema } from "@rstore/proto/rstore/v1/cluster";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { AttemptError } from "./attempt-error.ts";
+import { connectToCluster } from "./cluster-check.ts";
+import { pause } from "./pause.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
+import type { Channel, ReplicaConnection } from "./transport.ts";
 
 /** Two stores. The first one advertises an address at which the client reaches the second. */
 async function strayAddress() {
@@ -33,4 +39,42 @@ test("a replica that is asked by name serves no other calls", async () => {
   expect((await client.hash({ endpoint: stranger.url })).hash).toBe(7n);
   for (let at = 0; at < 6; at++) await client.get(`${at}`, { consistency: "serializable" });
   expect(stranger.batches).toEqual([]);
+});
+
+/** A learned address whose replica needs this time for each answer. */
+function slowMember(answerMs: number) {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const listed = create(ListMembersResponseSchema, { header: { clusterId: 1n } });
+  const call = vi.fn<Channel["call"]>(async (_path, _body, { timeoutMs }) => {
+    await pause(Math.min(answerMs, timeoutMs));
+    if (answerMs > timeoutMs) throw new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
+    return toBinary(ListMembersResponseSchema, listed);
+  });
+  const ready: Channel = { call };
+  const connect = connectToCluster(() => ({ ready, open: async () => ready }) as ReplicaConnection);
+  const connection = connect("http://a:4001", vi.fn(), () => 1n);
+  return { call, connection };
+}
+
+test("a caller waits 2 s for the check of a slow member, and the late answer admits that member", async () => {
+  const { call, connection } = slowMember(4_500);
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const failed = connection.open().catch((error: unknown) => error);
+    await vi.advanceTimersByTimeAsync(2_000);
+    expect(await failed).toMatchObject({ reason: "deadline-exceeded", applied: "no" });
+  }
+  await vi.advanceTimersByTimeAsync(500);
+  expect(connection.ready).toBeDefined();
+  expect(call).toHaveBeenCalledOnce();
+});
+
+test("a check that gets no answer is repeated for a later caller", async () => {
+  const { call, connection } = slowMember(Number.POSITIVE_INFINITY);
+  for (let attempt = 0; attempt < 2; attempt++) {
+    connection.open().catch(() => {});
+    await vi.runAllTimersAsync();
+  }
+  expect(connection.ready).toBeUndefined();
+  expect(call).toHaveBeenCalledTimes(2);
 });

@@ -8,6 +8,7 @@ import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import { idText } from "./bytes.ts";
 import { encode } from "./encode.ts";
+import { noAnswerText } from "./error-texts.ts";
 import { nextRequestId } from "./request-id.ts";
 import type {
   Channel,
@@ -18,7 +19,10 @@ import type {
   StreamOptions,
 } from "./transport.ts";
 
-const checkMaxMs = 2_000;
+/** How long a caller waits for the check. In a browser this is also the wait for an address that drops connections. */
+const waitMaxMs = 2_000;
+/** The check outlasts its callers. Otherwise the client would ask a slow member again and again, and never use it. */
+const checkMaxMs = 5_000;
 
 /**
  * Connections that check the cluster before the first call if its members advertised the address. From where the client
@@ -62,8 +66,20 @@ class CheckedConnection implements ReplicaConnection {
       this.#isChecked = false;
       this.#check = this.#expectCluster(channel);
     }
-    await this.#check;
+    if (!this.#isChecked) await this.#waitForCheck();
     return channel;
+  }
+
+  async #waitForCheck(): Promise<void> {
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(() => {
+      late.reject(new AttemptError("deadline-exceeded", noAnswerText(this.#url, false), { applied: "no" }));
+    }, waitMaxMs);
+    try {
+      await Promise.race([this.#check, late.promise]);
+    } finally {
+      clearTimeout(timer);
+    }
   }
 
   async #expectCluster(channel: Channel): Promise<void> {
