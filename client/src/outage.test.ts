@@ -21,7 +21,7 @@ test("streams report one outage, its newest cause after 30 s, and its end when a
     [34_000, untrusted],
   ] as const) {
     clock.mockReturnValue(nowMs);
-    for (const stream of streams) outages.streamFailed(stream, cause);
+    for (const stream of streams) outages.attemptFailed(stream, cause);
   }
   for (const stream of streams) outages.served(stream);
   outages.served({});

@@ -9,7 +9,7 @@ export type OutageListener = (cause: Error | undefined) => void;
 /** Joins the reports of all streams and waits of a client: the listener gets a cause at intervals, and the end once. */
 export class Outages {
   readonly #listener: OutageListener;
-  /** For each stream that has failed since its last progress: the time of the first of these failures. */
+  /** For each stream or wait that has failed since its last progress: the time of the first of these failures. */
   readonly #failingSinceMs = new Map<object, number>();
   /** The streams and waits whose failures have lasted for some seconds. */
   readonly #stuck = new Set<object>();
@@ -28,11 +28,11 @@ export class Outages {
     this.#report(cause);
   }
 
-  /** One attempt of a stream has failed. `stream` is any object that identifies it. */
-  streamFailed(stream: object, cause: Error): void {
-    const sinceMs = this.#failingSinceMs.get(stream) ?? performance.now();
-    this.#failingSinceMs.set(stream, sinceMs);
-    if (performance.now() - sinceMs >= briefMaxMs) this.failed(stream, cause);
+  /** One attempt of a stream or a wait has failed. It is an outage only if the attempts go on failing. */
+  attemptFailed(source: object, cause: Error): void {
+    const sinceMs = this.#failingSinceMs.get(source) ?? performance.now();
+    this.#failingSinceMs.set(source, sinceMs);
+    if (performance.now() - sinceMs >= briefMaxMs) this.failed(source, cause);
   }
 
   /** A stream or a wait has made progress. This ends the outage, unless another one is still stuck. */

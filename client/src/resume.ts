@@ -80,7 +80,7 @@ export async function* resume<T>(
         // A stream that has already started waits for a free place. A new stream fails with the limit.
         const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
-        calls.outages?.streamFailed(stream, finalError(error));
+        calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());
         if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
         isLagging = lagging.has(error.reason);

@@ -143,7 +143,7 @@ export async function takeTurn<T>(
   try {
     for (;;) {
       try {
-        return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait });
+        return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait, wait });
       } catch (error) {
         // A waiting client retries during an outage, because the holder may be gone when the store is back.
         if (!isWaiting) throw error;
@@ -175,7 +175,7 @@ async function waitAndRun<T>(
   store: Keyspace,
   { name, value }: Place,
   task: (turn: Turn) => Promise<T> | T,
-  { ttlMs, signal, beforeWait }: TurnOptions & { readonly beforeWait: () => void },
+  { ttlMs, signal, beforeWait, wait }: TurnOptions & { readonly beforeWait: () => void; readonly wait: Wait },
 ): Promise<T> {
   for (;;) {
     const lease = await store.lease({
@@ -199,6 +199,7 @@ async function waitAndRun<T>(
       // If the lease was lost while waiting, for example because the process was suspended, the client waits again at
       // the end of the line.
       if (isTurn || !lease.signal.aborted || signal?.aborted === true) throw error;
+      wait.attemptOutdated(lease.signal.reason);
     } finally {
       // The next client gets its turn immediately. If this call fails, it gets the turn when the lease ends.
       await lease.revoke().catch(() => {});

@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { Outages } from "../outage.ts";
@@ -77,4 +77,28 @@ test.each<[string, (store: Keyspace) => Promise<unknown>]>([
   vi.spyOn(store, "watch").mockThrow(denied);
   await expect(wait(store)).rejects.toBe(denied);
   expect(listener.mock.calls).toEqual([[noLeader], [undefined]]);
+});
+
+test.each<[string, (store: Keyspace) => Promise<unknown>]>([
+  ["a candidate", (store) => lead(store, "name", () => {}, { value: "a" })],
+  ["a wait for a lock", (store) => withLock(store, "name", () => {})],
+  ["a worker", (store) => new Queue(store, "name").take(() => {})],
+])("%s reports an outage if a slow store lets each lease end before its first use", async (_, wait) => {
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => clock.mockRestore());
+  const causes = ["first", "second"].map((which) => new RstoreError("lease-not-found", `${which} lease`));
+  const listener = vi.fn();
+  const canceled = new RstoreError("canceled", "the lease has ended");
+  const store = storeWith([canceled, canceled]);
+  store.calls.outages = new Outages(listener);
+  const lease = vi.spyOn(store, "lease").mockRejectedValue(denied);
+  for (const cause of causes) {
+    lease.mockImplementationOnce(async () => {
+      nowMs += 4_000;
+      return { id: 2n, signal: AbortSignal.abort(cause), revoke: async () => {} } as never;
+    });
+  }
+  await expect(wait(store)).rejects.toBe(denied);
+  expect(listener.mock.calls).toEqual([[causes[1]]]);
 });

@@ -28,8 +28,14 @@ export class Wait {
   async retryAfter(error: unknown, signal: AbortSignal | undefined): Promise<void> {
     if (!(error instanceof RstoreError)) throw error;
     if (passes(error)) this.#calls.outages?.failed(this, error);
-    else if (!outdated.has(error.reason)) throw error;
+    else if (outdated.has(error.reason)) this.attemptOutdated(error);
+    else throw error;
     await pause(againMs, signal);
+  }
+
+  /** Repeated losses of a lease are an outage: a store that is too slow for the TTL fails no call, but serves no attempt. */
+  attemptOutdated(cause: Error): void {
+    this.#calls.outages?.attemptFailed(this, cause);
   }
 
   /** To be called when the calls of an attempt have succeeded. */
