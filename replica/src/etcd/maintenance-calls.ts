@@ -88,10 +88,12 @@ export class MaintenanceCalls {
   /** The hash is equal on all members at the same revision, but differs from the hash of etcd. */
   async hashKV({ revision }: HashKVRequest, call: CallOptions): Promise<HashKVResponse> {
     const { api } = this.#parts;
-    const answer = await api.hash(revisionFromWire(revision), call);
+    const asked = revisionFromWire(revision);
+    const answer = await api.hash(asked, call);
     return {
       $typeName: "etcdserverpb.HashKVResponse",
-      header: headerFrom(api.answerState()),
+      // Writes go on during the hashing. Hash and clients before etcd 3.6 have only the header to tell the hashed revision.
+      header: headerFrom(api.answerState(), asked === undefined ? answer.revision : undefined),
       hash: Number(BigInt.asUintN(32, answer.hash ^ (answer.hash >> 32n))),
       // Before the first compaction, etcd answers -1.
       compactRevision: answer.compactedRevision === 0n ? -1n : answer.compactedRevision,
