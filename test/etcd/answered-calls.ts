@@ -24,7 +24,10 @@ const answers = new Map<DescMethod, string>([
   [memberRemove, membersAnswer],
   [memberUpdate, membersAnswer],
   [memberPromote, membersAnswer],
-  [Maintenance.method.alarm, "`NOSPACE` while puts are refused. It ends with its cause and can't be set"],
+  [
+    Maintenance.method.alarm,
+    "`NOSPACE` while this member has no room; never the alarms of others. It ends with its cause and can't be set",
+  ],
   [Maintenance.method.status, "version 3.6.14; the quota is `quotaBytes`"],
   [
     Maintenance.method.defragment,
