@@ -140,6 +140,23 @@ describe("export and import", () => {
     expect((await resume()).stderr).toContain("no export to continue: starting a new one, of all keys");
   });
 
+  test.each([0, 65_530])(
+    "--resume refuses joined exports, with %i bytes before the second",
+    async (bytes) => {
+      await fill(from);
+      const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
+      const all = (await rstore(from, ["export"])).stdout;
+      const joined = `${users.trimEnd().padEnd(bytes)}\n${all.split("\n").slice(0, 2).join("\n")}\n`;
+      const file = join(folder, "joined");
+      writeFileSync(file, joined);
+      expect(await rstore(from, ["export", file, "--resume"])).toMatchObject({
+        code: 2,
+        stderr: expect.stringContaining("has several exports"),
+      });
+      expect(readFileSync(file, "utf8")).toBe(joined);
+    },
+  );
+
   test("--resume advises a new export if the revision of the file was compacted", async () => {
     await fill(from);
     const file = join(folder, "keys.jsonl");
@@ -327,6 +344,26 @@ describe("an import", () => {
     const cut = (text: string) => `${text.split("\n").slice(0, 2).join("\n")}\n`;
     expect(await rstore(to, ["import"], { stdin: cut(users) + all })).toMatchObject({ code: 0 });
     expect(await rstore(to, ["import"], { stdin: cut(all) + users })).toMatchObject({ code: 1 });
+  });
+
+  test("notices an export that begins within a cut line, also if --from-line skips that line", async () => {
+    await fill(from);
+    const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
+    const text = (await rstore(from, ["export", "--prefix", "text"])).stdout;
+    const cut = users.slice(0, users.indexOf("Grace"));
+    const skipping = (stdin: string, line: number) =>
+      rstore(to, ["import", `--from-line=${line}`], { stdin });
+    expect(await rstore(to, ["import"], { stdin: cut + text })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("line 3: has no line end before the next export"),
+    });
+    expect(await skipping(cut + text, 4)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/is incomplete.* the export that begins in line 1\n$/),
+    });
+    expect(await skipping(cut + users, 4)).toMatchObject({ code: 0 });
+    expect(await skipping(users.trimEnd() + text, 5)).toMatchObject({ code: 0 });
+    expect(await skipping(users.slice(0, 20) + users, 2)).toMatchObject({ code: 0 });
   });
 
   test("stops when too many exports are incomplete", async () => {

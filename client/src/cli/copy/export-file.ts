@@ -58,6 +58,11 @@ export async function readExportFile(path: string): Promise<ExportFileState> {
     const last = parseExportLine(await lineAt(file, lastFrom));
     if (typeof last === "string") throw new CliError(exitCodes.usage, `the last line of ${path} ${last}`);
     if (last.type === "end") return { state: "finished", head };
+    // The last key would belong to another export than the prefix and the revision of the first line.
+    if (await hasSecondHead(file, size)) {
+      const message = `${path} has several exports, so it can't be continued: repeat the interrupted one with a new file`;
+      throw new CliError(exitCodes.usage, message);
+    }
     return {
       state: "unfinished",
       head,
@@ -67,6 +72,16 @@ export async function readExportFile(path: string): Promise<ExportFileState> {
   } finally {
     await file.close();
   }
+}
+
+/** Keys and values can't contain the beginning of a head, because JSON escapes their quotes. */
+async function hasSecondHead(file: FileHandle, size: number): Promise<boolean> {
+  const buffer = Buffer.alloc(chunkBytes + headBegins.length);
+  for (let from = 1; from < size; from += chunkBytes) {
+    const { bytesRead } = await file.read(buffer, 0, buffer.length, from);
+    if (buffer.subarray(0, bytesRead).includes(headBegins)) return true;
+  }
+  return false;
 }
 
 /** The offset of the last line feed before `end`, or -1. */

@@ -9,7 +9,7 @@ import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
 import { JoinedExports, unfinishedMax } from "./joined-exports.ts";
-import { endBegins, headBegins, type KeyLine, parseExportLine } from "./key-line.ts";
+import { type KeyLine, parseExportLine, parseSkippedLine } from "./key-line.ts";
 import { openSource, type Source } from "./open-source.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
@@ -119,14 +119,14 @@ async function readInto(
       const text = raw.replace(/^\uFEFF/, "");
       if (text.trim() === "") continue;
       lastLine = number;
-      if (number < options.fromLine && !text.startsWith(headBegins) && !text.startsWith(endBegins)) continue;
-      const line = parseExportLine(text);
-      if (typeof line === "string") throw lineError(name, number, line);
-      if (line.type === "end") exports.end();
-      else if (line.type !== "head") {
-        for (const one of line.keys) await add(window, number, one, options, counts);
-      } else if (!exports.begin(line.head, number)) {
-        throw lineError(name, number, `more than ${numberText(unfinishedMax)} exports have no end`);
+      for (const line of number < options.fromLine ? parseSkippedLine(text) : [parseExportLine(text)]) {
+        if (typeof line === "string") throw lineError(name, number, line);
+        if (line.type === "end") exports.end();
+        else if (line.type !== "head") {
+          for (const one of line.keys) await add(window, number, one, options, counts);
+        } else if (!exports.begin(line.head, number)) {
+          throw lineError(name, number, `more than ${numberText(unfinishedMax)} exports have no end`);
+        }
       }
       bar.show(counts.imported, undefined, size && (stream.bytesRead ?? 0) / size);
     }

@@ -11,7 +11,7 @@ export interface ExportHead {
 }
 
 export const headBegins = '{"export":';
-export const endBegins = '{"end":';
+const endBegins = '{"end":';
 
 export function headLine({ revision, clusterId, prefix }: ExportHead): string {
   const { key, keyEncoding } = jsonFromKey(prefix, "utf8");
@@ -46,6 +46,9 @@ export function parseExportLine(text: string): ExportLine | string {
   try {
     value = JSON.parse(text);
   } catch (error) {
+    if (text.lastIndexOf(headBegins) > 0) {
+      return "has no line end before the next export: the export before it was probably interrupted";
+    }
     return `is not JSON: ${(error as Error).message}`;
   }
   if (!isObject(value)) return "is not a JSON object";
@@ -61,6 +64,15 @@ export function parseExportLine(text: string): ExportLine | string {
   // Only Consul's keys have flags. It encodes their values as base64 without saying so.
   const key = keyFrom(value.flags === undefined ? value : { ...value, encoding: "base64" });
   return typeof key === "string" ? key : { type: "keys", keys: [key] };
+}
+
+/** The beginning and the end of exports in a line that is not imported. An export may begin within a line that was cut off. */
+export function parseSkippedLine(text: string): readonly ExportLine[] {
+  const headAt = Math.max(0, text.lastIndexOf(headBegins));
+  return [text.slice(0, headAt), text.slice(headAt)]
+    .filter((part) => part.startsWith(headBegins) || part.startsWith(endBegins))
+    .map(parseExportLine)
+    .filter((line) => typeof line !== "string");
 }
 
 function headFrom(line: Readonly<Record<string, unknown>>): ExportLine | string {
