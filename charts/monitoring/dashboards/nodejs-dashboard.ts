@@ -68,7 +68,7 @@ function loop(): RowSpec {
       perPod({
         title: "Event loop, busy",
         description:
-          "Part of one core that the event loop uses. Near 100 % the process can't take more load.",
+          "Part of the time that the event loop works or waits for a processor. Near 100 % the process can't take more load.",
         noData: replicasOnly,
         unit: "percentunit",
         max: 1,

@@ -174,7 +174,7 @@ export function latencyRow(): RowSpec {
       timeSeries({
         title: "Event loop, busy",
         description:
-          "Part of one core that the event loop uses. Near 100 % the replica can't take more load.",
+          "Part of the time that the event loop works or waits for a processor. Near 100 % the replica can't take more load. If it uses far less CPU than this, it gets too little.",
         noData: "No replica is scraped.",
         unit: "percentunit",
         min: 0,

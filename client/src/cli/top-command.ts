@@ -15,9 +15,9 @@ export function addTopCommand(program: Command, io: CliIo): void {
     .addHelpText(
       "after",
       `
-read: the time of a linearizable read through the member. busy: the share of time that its event loop is busy. lag: entries
-that the member has not applied yet. Request rates and latencies come from the peer ports. "-": the member or its peer port did
-not answer, or there was no request to measure.
+read: the time of a linearizable read through the member. busy: the share of time that its event loop works or waits for a
+processor. lag: entries that the member has not applied yet. Request rates and latencies come from the peer ports.
+"-": the member or its peer port did not answer, or there was no request to measure.
 ${example("rstore top", "rstore top --once -o json")}`,
     )
     .action(async (flags: { readonly once?: boolean; readonly interval: number }, command: Command) => {

@@ -82,12 +82,14 @@ export const storageMessages = defineMessages({
     text: "a durable write of the {target} took {tookMs} ms",
     fields: {
       target: "log, on which every write depends, or store",
-      tookMs: "until the disk confirmed it",
+      tookMs: "until the replica saw the disk's confirmation",
       entries: "entries in the write, for the log",
     },
     repeats: { everyMs: 10_000, by: ["target"] },
-    meaning: "The disk took longer than --slow-flush-ms. Writes to the store depend on the leader's log.",
-    action: "Check the latency of the disk and its other users.",
+    meaning:
+      "A write took longer than --slow-flush-ms, because the disk is slow or the replica has too little processor time. Writes to the store depend on the leader's log.",
+    action:
+      "Check the latency of the disk and its other users. If the disk is fast, check the CPU limit and the load of the machine.",
   },
   "apply.slow": {
     level: "warn",

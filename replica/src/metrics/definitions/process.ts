@@ -11,7 +11,7 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
   },
   {
     name: "rstore_process_event_loop_active_seconds_total",
-    help: "Time that the event loop was not waiting. Its rate is the fraction of one core that the loop uses.",
+    help: "Time that the event loop was not idle, including its waits for a processor. process_cpu_seconds_total has the time that the process got.",
     type: "counter",
     read: ({ loopActiveSeconds }) => loopActiveSeconds,
   },
