@@ -86,7 +86,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     if (dryRun) await run(undefined);
     else await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
-    if (exports.unfinishedLines.length === 0) return;
+    if (exports.unfinishedCount === 0) return;
   } finally {
     releaseSignals();
     // After a failure, a pipe that is still open would keep the process running.
@@ -119,15 +119,16 @@ async function readInto(
       const text = raw.replace(/^\uFEFF/, "");
       if (text.trim() === "") continue;
       lastLine = number;
-      for (const line of number < options.fromLine ? parseSkippedLine(text) : [parseExportLine(text)]) {
+      const lines = number < options.fromLine ? parseSkippedLine(text) : [parseExportLine(text)];
+      for (const line of lines) {
         if (typeof line === "string") throw lineError(name, number, line);
-        if (line.type === "end") exports.end();
-        else if (line.type !== "head") {
+        if (line.type === "keys")
           for (const one of line.keys) await add(window, number, one, options, counts);
-        } else if (!exports.begin(line.head, number)) {
-          throw lineError(name, number, `more than ${numberText(unfinishedMax)} exports have no end`);
-        }
+        else if (line.type === "end") exports.end();
+        else exports.begin(line.head, number);
       }
+      if (exports.unfinishedCount > unfinishedMax)
+        throw lineError(name, number, `more than ${numberText(unfinishedMax)} exports have no end`);
       bar.show(counts.imported, undefined, size && (stream.bytesRead ?? 0) / size);
     }
   } finally {

@@ -11,13 +11,11 @@ export class JoinedExports {
   #firstRevision: bigint | undefined;
   #revisionsDiffer = false;
 
-  /** Returns false if too many exports have no end. */
-  begin({ revision, clusterId, prefix }: ExportHead, line: number): boolean {
+  begin({ revision, clusterId, prefix }: ExportHead, line: number): void {
     this.#firstRevision ??= revision;
     this.#revisionsDiffer ||= revision !== this.#firstRevision;
     this.#current = `${clusterId} ${Buffer.from(prefix).toString("hex")}`;
     this.#unfinished.set(this.#current, line);
-    return this.#unfinished.size <= unfinishedMax;
   }
 
   /** A complete export also replaces earlier, interrupted exports of the same prefix or of a longer one. */
@@ -30,6 +28,10 @@ export class JoinedExports {
   /** The revision of all exports so far. Undefined if there is no export, or if their revisions differ. */
   get revision(): bigint | undefined {
     return this.#revisionsDiffer ? undefined : this.#firstRevision;
+  }
+
+  get unfinishedCount(): number {
+    return this.#unfinished.size;
   }
 
   /** The line numbers at which the interrupted exports begin. */
