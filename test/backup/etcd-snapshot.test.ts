@@ -143,3 +143,13 @@ it.each([
   const { code, stderr } = await rstore(undefined, restore);
   expect([code, stderr.includes("had the alarm CORRUPT")]).toEqual([0, isWarned]);
 });
+
+const user = { key: Buffer.from("root"), value: new Uint8Array(0), valueBytes: 0 };
+
+it.each([
+  ["with", [user], "the users and roles of the etcd are not taken over"],
+  ["without", [], "the snapshot has no users"],
+])("the restore of a snapshot %s users says that access control is off", async (_, users, cause) => {
+  const restore = await restoreCommandFor([{ name: "authUsers", entries: () => [users] }]);
+  expect((await rstore(undefined, restore)).stderr).toContain(`${cause}: access control is off`);
+});

@@ -111,7 +111,11 @@ async function openEtcd(
       "a snapshot of etcd is restored at its newest revision: leave out --revision and --time",
     );
   }
-  if (snapshot.hasUsers) context.progress("the users and roles of the etcd are not taken over");
+  // A snapshot of rstore never has users, even if its store had.
+  const users = snapshot.hasUsers
+    ? "the users and roles of the etcd are not taken over"
+    : "the snapshot has no users";
+  context.progress(`${users}: access control is off in the new store`);
   if (snapshot.hasCorruptAlarm) {
     context.progress(
       'warning: the etcd had the alarm CORRUPT: its members had different data, and this snapshot may be of a damaged one. Use a snapshot of a member that has the hash of the majority in "etcdctl endpoint hashkv --cluster", or one from before the damage',
