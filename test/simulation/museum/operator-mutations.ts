@@ -123,8 +123,8 @@ const guards: readonly Guard[] = [
     rule: "the budget is a majority",
     faults: ["E19"],
     file: "plan/budget.ts",
-    search: "return voters - majority(voters) + (",
-    replace: "return voters - majority(voters) + 1 + (",
+    search: "return voters - majority(voters);",
+    replace: "return voters - majority(voters) + 1;",
   },
   {
     name: "marks-a-newcomer-as-the-voter-that-it-replaces",
