@@ -3,7 +3,6 @@ import { ListMembersResponseSchema } from "@rstore/proto/rstore/v1/cluster";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import { connectToCluster } from "./cluster-check.ts";
-import { pause } from "./pause.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 
@@ -41,40 +40,35 @@ test("a replica that is asked by name serves no other calls", async () => {
   expect(stranger.batches).toEqual([]);
 });
 
-/** A learned address whose replica needs this time for each answer. */
-function slowMember(answerMs: number) {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const listed = create(ListMembersResponseSchema, { header: { clusterId: 1n } });
-  const call = vi.fn<Channel["call"]>(async (_path, _body, { timeoutMs }) => {
-    await pause(Math.min(answerMs, timeoutMs));
-    if (answerMs > timeoutMs) throw new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
-    return toBinary(ListMembersResponseSchema, listed);
-  });
+/** A learned address whose replica answers when the test settles `answer`. */
+function slowMember() {
+  const answer = Promise.withResolvers<Uint8Array>();
+  const call = vi.fn<Channel["call"]>(() => answer.promise);
   const ready: Channel = { call };
   const connect = connectToCluster(() => ({ ready, open: async () => ready }) as ReplicaConnection);
   const connection = connect("http://a:4001", vi.fn(), () => 1n);
-  return { call, connection };
+  return { answer, call, connection };
 }
 
-test("a caller waits 2 s for the check of a slow member, and the late answer admits that member", async () => {
-  const { call, connection } = slowMember(4_500);
+test("a caller waits 2 s for the check of a slow member, and a later answer admits that member", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { answer, call, connection } = slowMember();
   for (let attempt = 0; attempt < 2; attempt++) {
     const failed = connection.open().catch((error: unknown) => error);
     await vi.advanceTimersByTimeAsync(2_000);
     expect(await failed).toMatchObject({ reason: "deadline-exceeded", applied: "no" });
   }
-  await vi.advanceTimersByTimeAsync(500);
+  const listed = create(ListMembersResponseSchema, { header: { clusterId: 1n } });
+  answer.resolve(toBinary(ListMembersResponseSchema, listed));
+  await connection.open();
   expect(connection.ready).toBeDefined();
-  expect(call).toHaveBeenCalledOnce();
+  expect(call.mock.calls.map(([, , { timeoutMs }]) => timeoutMs)).toEqual([5_000]);
 });
 
 test("a check that gets no answer is repeated for a later caller", async () => {
-  const { call, connection } = slowMember(Number.POSITIVE_INFINITY);
-  for (let attempt = 0; attempt < 2; attempt++) {
-    connection.open().catch(() => {});
-    await vi.runAllTimersAsync();
-  }
-  expect(connection.ready).toBeUndefined();
+  const { answer, call, connection } = slowMember();
+  answer.reject(new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" }));
+  for (let attempt = 0; attempt < 2; attempt++) await expect(connection.open()).rejects.toThrow();
   expect(call).toHaveBeenCalledTimes(2);
 });

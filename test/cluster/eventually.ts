@@ -6,7 +6,7 @@ export interface EventuallyOptions {
   readonly intervalMs?: number;
 }
 
-/** A probe that calls three replicas at the shortest interval takes half a core from them. */
+/** Frequent probes take processor time from the replicas that a test waits for. */
 const intervalMinMs = 25;
 const intervalMaxMs = 250;
 

@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as timer } from "node:timers/promises";
 import { type Client, textFrom } from "@rstore/client";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { type LocalFolder, memberIds, memberNames, patienceMs } from "./local-folder.ts";
 import { useLocalFolder } from "./use-local-folder.ts";
 
-/** Writes one key after another until it is stopped. Its pauses leave the machine to replicas that start. */
+/** Writes one key after another until it is stopped. */
 function startWriter(client: Client) {
   const failures: unknown[] = [];
   let written = 0;
@@ -20,7 +19,6 @@ function startWriter(client: Client) {
       } catch (error) {
         failures.push(error);
       }
-      await timer(10);
     }
   })();
   return {
