@@ -2,7 +2,7 @@ import { setTimeout as timer } from "node:timers/promises";
 
 export interface EventuallyOptions {
   readonly timeoutMs?: number;
-  /** By default a tenth of the time that has passed, within limits. */
+  /** The pause between probes. By default a tenth of the time waited so far, from 25 to 250 ms. */
   readonly intervalMs?: number;
 }
 

@@ -19,13 +19,13 @@ function callsOfBusyStore(): MaintenanceCalls {
   return new MaintenanceCalls({ api, config: { dataDir: "unused" } } as unknown as EtcdParts);
 }
 
-it("the header of a hash of the newest revision has the hashed revision, also after later writes (etcd#5248)", async () => {
+it("Hash and HashKV report the hashed revision in their header, even if writes arrive meanwhile (etcd#5248)", async () => {
   const expected = { header: { revision: 5n } };
   expect(await callsOfBusyStore().hashKV(create(HashKVRequestSchema), call)).toMatchObject(expected);
   expect(await callsOfBusyStore().hash(call)).toMatchObject(expected);
 });
 
-it("the header of a hash of an earlier revision has the revision of the store", async () => {
+it("HashKV for an earlier revision reports the current revision in its header", async () => {
   const answer = await callsOfBusyStore().hashKV(create(HashKVRequestSchema, { revision: 3n }), call);
   expect(answer).toMatchObject({ header: { revision: 7n }, hashRevision: 3n });
 });

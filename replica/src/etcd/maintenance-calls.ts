@@ -92,7 +92,7 @@ export class MaintenanceCalls {
     const answer = await api.hash(asked, call);
     return {
       $typeName: "etcdserverpb.HashKVResponse",
-      // Writes go on during the hashing. Hash and clients before etcd 3.6 have only the header to tell the hashed revision.
+      // Writes may raise the revision during the hashing. Older clients read the hashed revision from the header.
       header: headerFrom(api.answerState(), asked === undefined ? answer.revision : undefined),
       hash: Number(BigInt.asUintN(32, answer.hash ^ (answer.hash >> 32n))),
       // Before the first compaction, etcd answers -1.

@@ -38,7 +38,7 @@ test("a full overlay is flushed, although the settings permit more bytes and mor
     for (let bytes = 0; bytes <= OVERLAY_MAX_BYTES; bytes += put.value.length) {
       await member.writes.write([put], { deadlineMs: soon(), forward: false });
     }
-    // The last write is the one that fills the overlay if the first flush after the start has taken a write along.
+    // The overlay may become full only with the last write, so its flush may still be in progress.
     await expect.poll(() => member.machine.store.overlay.bytes).toBeLessThan(OVERLAY_MAX_BYTES);
   } finally {
     await close();

@@ -46,14 +46,14 @@ beforeAll(async () => {
 
 afterAll(() => console.log(["", ...measurements()].join("\n  ")));
 
-/** Deletes the store after its test. If the test fails, prints the logs and keeps the store. */
+/** Runs the test, then deletes the store. If the test fails, prints the logs and keeps the store for inspection. */
 async function lastUse(store: TestStore, test: () => Promise<void>): Promise<void> {
   try {
     await test();
   } catch (error) {
     console.error(`The logs of the operators:\n${await release.logs()}`);
     console.error(`The logs of the replicas in ${store.namespace}:\n${await store.logs()}`);
-    // Its load would make later tests fail, too.
+    // A writer that keeps running would take processor time from later tests.
     await store.delete("pod", "writer").catch(() => {});
     throw error;
   }

@@ -61,7 +61,7 @@ export class OperatorRelease {
     return this.cluster.helm("test", release, "-n", operatorNamespace, "--timeout", "180s");
   }
 
-  /** Installs the operator again after the check, also if that fails: later tests need it. */
+  /** Runs `check` without an operator. Reinstalls it even if `check` fails, because later tests need it. */
   async whileUninstalled(check: () => Promise<void>): Promise<void> {
     try {
       await this.cluster.helm("uninstall", release, "-n", operatorNamespace, "--wait", "--timeout", "180s");

@@ -111,7 +111,7 @@ async function openEtcd(
       "a snapshot of etcd is restored at its newest revision: leave out --revision and --time",
     );
   }
-  // A snapshot of rstore never has users, even if its store had.
+  // A snapshot that etcdctl saved from rstore contains no users, even if access control was on.
   const users = snapshot.hasUsers
     ? "the users and roles of the etcd are not taken over"
     : "the snapshot has no users";

@@ -346,7 +346,7 @@ describe("an import", () => {
     expect(await rstore(to, ["import"], { stdin: cut(all) + users })).toMatchObject({ code: 1 });
   });
 
-  test("notices an export that begins within a cut line, also if --from-line skips that line", async () => {
+  test("notices a second export after a truncated line, even if --from-line skips that line", async () => {
     await fill(from);
     const users = (await rstore(from, ["export", "--prefix", "users/"])).stdout;
     const text = (await rstore(from, ["export", "--prefix", "text"])).stdout;

@@ -58,7 +58,7 @@ export async function readExportFile(path: string): Promise<ExportFileState> {
     const last = parseExportLine(await lineAt(file, lastFrom));
     if (typeof last === "string") throw new CliError(exitCodes.usage, `the last line of ${path} ${last}`);
     if (last.type === "end") return { state: "finished", head };
-    // The last key would belong to another export than the prefix and the revision of the first line.
+    // Resuming would combine the first export's prefix and revision with the last export's key.
     if (await hasSecondHead(file, size)) {
       const message = `${path} has several exports, so it can't be continued: repeat the interrupted one with a new file`;
       throw new CliError(exitCodes.usage, message);
@@ -74,7 +74,7 @@ export async function readExportFile(path: string): Promise<ExportFileState> {
   }
 }
 
-/** Keys and values can't contain the beginning of a head, because JSON escapes their quotes. */
+/** Searches for the first line of a second export. No key or value can match, because JSON escapes its quotes. */
 async function hasSecondHead(file: FileHandle, size: number): Promise<boolean> {
   const buffer = Buffer.alloc(chunkBytes + headBegins.length);
   for (let from = 1; from < size; from += chunkBytes) {
