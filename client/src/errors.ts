@@ -52,6 +52,8 @@ export const loginSubject = "login";
 export const connectionSubject = "connection";
 /** The subject of an error for which `isConnectionError` holds, if the connection was to a peer port. */
 export const peerPortSubject = "peer-port";
+/** The subject of a configuration-mismatch if another client has replaced or removed the member to be replaced. */
+export const replacedSubject = "replaced";
 
 /** Whether the call failed because a connection was not made, was refused or broke. */
 export function isConnectionError({ reason, facts }: RstoreError): boolean {

@@ -1,6 +1,6 @@
 import { idText } from "./bytes.ts";
 import type { Client } from "./client.ts";
-import { type Reason, RstoreError } from "./errors.ts";
+import { type Reason, RstoreError, replacedSubject } from "./errors.ts";
 import {
   type Identity,
   type MembershipClient,
@@ -178,7 +178,7 @@ function overtakenError({ configurationIndex: index }: MemberList): RstoreError 
 function replacedError({ configurationIndex: index }: MemberList): RstoreError {
   const message =
     "another client has replaced or removed the old member, so the new one stays a learner: remove it with `rstore member remove NAME`, or make it one more voter with `rstore member promote NAME`";
-  return new RstoreError("configuration-mismatch", message, { facts: { index, subject: "replaced" } });
+  return new RstoreError("configuration-mismatch", message, { facts: { index, subject: replacedSubject } });
 }
 
 function undoneError(): RstoreError {

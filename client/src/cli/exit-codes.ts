@@ -1,6 +1,6 @@
 import { idText } from "../bytes.ts";
 import { type ConnectionFault, connectionFault } from "../connection-failure.ts";
-import { isConnectionError, peerPortSubject, RstoreError } from "../errors.ts";
+import { isConnectionError, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
 
 /** The exit codes of `rstore`, documented in docs/reference/cli.md. */
 export const exitCodes = {
@@ -165,7 +165,7 @@ export function adviceFrom(error: unknown): string | undefined {
         : `search the logs of the replicas for request ${error.facts.requestId}.`;
     case "configuration-mismatch":
       // A member that is replaced already can't be replaced by another attempt. The error says what to do instead.
-      if (error.facts.subject === "replaced") return undefined;
+      if (error.facts.subject === replacedSubject) return undefined;
       return "this step was not made: check `rstore member list` and try again.";
     default:
       return undefined;

@@ -140,16 +140,10 @@ export async function takeTurn<T>(
     return task(turn);
   };
   const either = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal]);
+  const attempt = () => waitAndRun(store, place, run, { ...options, signal: either, beforeWait, wait });
   try {
-    for (;;) {
-      try {
-        return await waitAndRun(store, place, run, { ...options, signal: either, beforeWait, wait });
-      } catch (error) {
-        // A waiting client retries during an outage, because the holder may be gone when the store is back.
-        if (!isWaiting) throw error;
-        await wait.retryAfter(error, either);
-      }
-    }
+    // A waiting client retries during an outage, because the holder may be gone when the store is back.
+    return await wait.run(attempt, () => isWaiting, either);
   } catch (error) {
     if (late.signal.aborted) throw late.signal.reason;
     if (hasRun || !(error instanceof RstoreError) || error.outcome !== "unknown") throw error;
@@ -159,7 +153,6 @@ export async function takeTurn<T>(
     throw new RstoreError(reason, message, { outcome, facts, cause: error });
   } finally {
     clearTimeout(timer);
-    wait.end();
   }
 }
 

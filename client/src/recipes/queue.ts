@@ -105,18 +105,8 @@ export class Queue {
       hasJob = true;
       return task(job);
     };
-    try {
-      for (;;) {
-        try {
-          return await this.#takeOne(run, wait, options);
-        } catch (error) {
-          if (hasJob || options.signal?.aborted === true) throw error;
-          await wait.retryAfter(error, options.signal);
-        }
-      }
-    } finally {
-      wait.end();
-    }
+    const mayRetry = (): boolean => !hasJob && options.signal?.aborted !== true;
+    return wait.run(() => this.#takeOne(run, wait, options), mayRetry, options.signal);
   }
 
   /** The number of the newest push that still has a job; 0 if there is none. */

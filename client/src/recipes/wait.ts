@@ -22,15 +22,27 @@ export class Wait {
   }
 
   /**
-   * Pauses before the next attempt, or throws the error if it ends the wait. An unknown outcome does no harm, because
+   * Repeats the attempt after errors that can pass, as long as `mayRetry` holds. An unknown outcome does no harm, because
    * each attempt writes only keys of its own lease, and revokes that lease.
    */
-  async retryAfter(error: unknown, signal: AbortSignal | undefined): Promise<void> {
-    if (!(error instanceof RstoreError)) throw error;
-    if (passes(error)) this.#calls.outages?.failed(this, error);
-    else if (outdated.has(error.reason)) this.attemptOutdated(error);
-    else throw error;
-    await pause(againMs, signal);
+  async run<T>(
+    attempt: () => Promise<T>,
+    mayRetry: () => boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
+    try {
+      for (;;) {
+        try {
+          return await attempt();
+        } catch (error) {
+          if (!mayRetry()) throw error;
+          this.#reportOrThrow(error);
+        }
+        await pause(againMs, signal);
+      }
+    } finally {
+      this.#calls.outages?.forget(this);
+    }
   }
 
   /** Repeated losses of a lease are an outage: a store that is too slow for the TTL fails no call, but serves no attempt. */
@@ -43,7 +55,10 @@ export class Wait {
     this.#calls.outages?.served(this);
   }
 
-  end(): void {
-    this.#calls.outages?.forget(this);
+  #reportOrThrow(error: unknown): void {
+    if (!(error instanceof RstoreError)) throw error;
+    if (passes(error)) this.#calls.outages?.failed(this, error);
+    else if (outdated.has(error.reason)) this.attemptOutdated(error);
+    else throw error;
   }
 }
