@@ -1,32 +1,6 @@
-import { PassThrough } from "node:stream";
 import { describe, expect, it } from "vitest";
-import { createProgram } from "../../client/src/cli/program.ts";
+import { type Command, program, unknownWord } from "./command-line.ts";
 import { isTest, loadSources, readRepositoryFile } from "./source-tree.ts";
-
-type Command = ReturnType<typeof createProgram>;
-
-function program(): Command {
-  const stream = () => new PassThrough();
-  return createProgram({ stdin: stream(), stdout: stream(), stderr: stream(), env: {}, cwd: "/" });
-}
-
-/** The first word of a command that the command line does not know. Words with a placeholder are skipped. */
-function unknownWord(words: readonly string[]): string | undefined {
-  const root = program();
-  let current = root;
-  for (const word of words) {
-    // After this word follows a command of the user.
-    if (word.includes("$") || word === "--") return undefined;
-    if (word.startsWith("--")) {
-      if (![...current.options, ...root.options].some(({ long }) => long === word)) return word;
-    } else if (current.commands.length > 0) {
-      const next = current.commands.find((command) => command.name() === word);
-      if (next === undefined) return word;
-      current = next;
-    }
-  }
-  return undefined;
-}
 
 /** Parses a command line without running it. */
 async function usageError(words: readonly string[]): Promise<string | undefined> {

@@ -6,7 +6,6 @@ import { realTiming } from "@rstore/charts/timing";
 import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
 import { readmeText } from "../../client/src/cli/debug/readme-text.ts";
-import { createProgram } from "../../client/src/cli/program.ts";
 import { shippedQueries } from "./panel-queries.ts";
 
 const docs = new URL("../../docs/", import.meta.url);
@@ -37,13 +36,6 @@ const isCommand = (code: string): boolean => /^(?:kubectl|helm|rstore|metrics) /
 const queriesOf = (text: string): string[] =>
   codeOf(text).filter((code) => !isCommand(code) && /\b(?:(?:rstore|process)_\w+|up\{|ALERTS\{)/.test(code));
 
-/** The words after `rstore`, up to a pipe or a redirection. */
-function rstoreWords(command: string): string[] | undefined {
-  const words = /(?:^|-- )rstore(?: (.*))?$/.exec(command)?.[1]?.split(" ");
-  const end = words?.findIndex((word) => /^[|>]/.test(word)) ?? -1;
-  return end < 0 ? words : words?.slice(0, end);
-}
-
 describe("runbooks", () => {
   it.each(pages)("$name: has a section for each alert, with its severity and delay", ({ alerts, text }) => {
     const [, ...sections] = text.split(/^## /m);
@@ -62,10 +54,8 @@ describe("runbooks", () => {
     expect(listed).toEqual(groups.flatMap(({ alerts }) => alerts.map(({ name }) => name)));
   });
 
-  it.each(documents)("$name: contains only existing commands and options", ({ text }) => {
+  it.each(documents)("$name: contains only existing commands of kubectl", ({ text }) => {
     for (const command of codeOf(text).filter(isCommand)) {
-      const words = rstoreWords(command);
-      if (words !== undefined) expectAccepted(words, command);
       const verb = /^kubectl (\S+)/.exec(command)?.[1];
       if (verb !== undefined) expect(kubectlVerbs, command).toContain(verb);
       // An injected sidecar can come first in these lists.
@@ -128,20 +118,3 @@ describe("alerts, dashboards and documents", () => {
     expect([...names].sort()).toEqual(recorded.map(({ record }) => record).sort());
   });
 });
-
-/** Looks up the command and its options in the program, without running it. */
-function expectAccepted(words: readonly string[], command: string): void {
-  const program = createProgram({ argv: [], env: {} } as never);
-  let current: ReturnType<typeof createProgram> = program;
-  for (const word of words) {
-    if (word.startsWith("-") && word !== "-") {
-      const known = [...current.options, ...program.options].some(
-        ({ long, short }) => long === word || short === word,
-      );
-      expect(known, `${command}: ${word}`).toBe(true);
-    } else {
-      current = current.commands.find((candidate) => candidate.name() === word) ?? current;
-    }
-  }
-  expect(current !== program && current.commands.length === 0, `${command}: no such command`).toBe(true);
-}
