@@ -78,7 +78,7 @@ export async function* resume<T>(
         // Another replica may be newer.
         const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
         // A stream that has already started waits for a free place. A new stream fails with the limit.
-        const isFull = !hasBegun && failures > endpoints.urls.length && placeLimits.has(error.facts.subject);
+        const isFull = !hasBegun && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
         calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());
@@ -93,6 +93,11 @@ export async function* resume<T>(
   } finally {
     calls.outages?.forget(stream);
   }
+}
+
+/** Whether a replica has refused a stream because it serves too many streams or watches. */
+export function lacksPlace({ facts }: Pick<AttemptError, "facts">): boolean {
+  return placeLimits.has(facts.subject);
 }
 
 export function finalError(error: AttemptError): RstoreError {

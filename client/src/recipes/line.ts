@@ -231,7 +231,8 @@ async function waitForTurn(
     if (before === undefined) return position === 0;
     beforeWait();
     // Each client watches only its predecessor, so that a change wakes one client.
-    await untilChange(store.watch({ key: before.key }, { startRevision: at + 1n, only: "deletes", signal }));
+    const deletes = store.watch({ key: before.key }, { startRevision: at + 1n, only: "deletes", signal });
+    await untilChange(deletes, signal);
   }
 }
 

@@ -199,7 +199,7 @@ export class Queue {
     const changes = this.#store.watch({ prefix: "" }, { startRevision: revision + 1n, signal });
     // A worker that is done deletes the job, and directly after it the claim.
     let doneClaim: string | undefined;
-    await untilChange(changes, ({ type, key: bytes }) => {
+    await untilChange(changes, signal, ({ type, key: bytes }) => {
       const key = textFrom(bytes);
       if (type === "put") return key.startsWith("job/");
       if (key.startsWith("job/")) doneClaim = `claim/${key.slice("job/".length)}`;

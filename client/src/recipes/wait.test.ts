@@ -65,6 +65,32 @@ describe.each(["session-not-found", "lease-not-found", "future-revision"] as con
 );
 
 test.each<[string, (store: Keyspace) => Promise<unknown>]>([
+  ["a candidate", (store) => lead(store, "name", () => {}, { value: "a" })],
+  ["a wait for a lock", (store) => withLock(store, "name", () => {})],
+  ["a worker", (store) => new Queue(store, "name").take(() => {})],
+])("%s keeps its lease and reads again if the replicas have no room for a watch", async (_, wait) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const listener = vi.fn();
+  const store = storeWith([]);
+  store.calls.outages = new Outages(listener);
+  const lease = vi.spyOn(store, "lease");
+  vi.spyOn(store, "range").mockResolvedValue({ revision: 2n, keyValues: [] } as never);
+  const errors = ["streams_max", "watches_max"].map(
+    (subject) => new RstoreError("limit-exceeded", "no room", { facts: { subject } }),
+  );
+  const next = () => Promise.reject(errors.shift() ?? denied);
+  vi.spyOn(store, "watch").mockReturnValue({ [Symbol.asyncIterator]: () => ({ next }) } as never);
+  const ended = wait(store).catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(500);
+  expect(errors).toHaveLength(1);
+  await vi.runAllTimersAsync();
+  expect(await ended).toBe(denied);
+  expect(lease).toHaveBeenCalledOnce();
+  expect(listener).not.toHaveBeenCalled();
+});
+
+test.each<[string, (store: Keyspace) => Promise<unknown>]>([
   ["a candidate finds another leader", (store) => lead(store, "name", () => {}, { value: "a" })],
   ["a worker finds no job", (store) => new Queue(store, "name").take(() => {})],
 ])("an outage ends when %s", async (_, wait) => {
