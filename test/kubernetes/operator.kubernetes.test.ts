@@ -1,7 +1,14 @@
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { sample } from "../cluster/sample.ts";
 import { comesBackFromBackups } from "./scenarios/backups.ts";
-import { everyValueCounts, isAccepted, lintsClean, refusesValues, wrongValues } from "./scenarios/chart.ts";
+import {
+  everyValueCounts,
+  isAccepted,
+  lintsClean,
+  refusesValues,
+  worksAsDependency,
+  wrongValues,
+} from "./scenarios/chart.ts";
 import { keepsClaimsFromOthers } from "./scenarios/claims.ts";
 import { changesOverToTls, moments, survivesItsOperators } from "./scenarios/crashes.ts";
 import { keepsWhatOldDefinitionHides, pausesStoreThatLostFields } from "./scenarios/definition.ts";
@@ -53,6 +60,8 @@ const longOptions = { ...options, timeout: 1_200_000 };
 
 describe("the chart", options, () => {
   it("passes helm lint", lintsClean);
+
+  it("works as a dependency of another chart", worksAsDependency);
 
   it("renders a difference for each of its values", everyValueCounts);
 

@@ -1,5 +1,5 @@
 {{- define "rstore.fullname" -}}
-{{- if contains .Chart.Name .Release.Name }}{{ .Release.Name | trunc 50 | trimSuffix "-" }}{{ else }}{{ printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" }}{{ end }}
+{{- if contains .Chart.Name .Release.Name }}{{ .Release.Name | trunc 50 | trimSuffix "-" }}{{ else }}{{ printf "%s-%s" .Release.Name (lower .Chart.Name) | trunc 50 | trimSuffix "-" }}{{ end }}
 {{- end }}
 
 {{/* Of what is in no namespace: releases in several namespaces may have one name, and neither has a colon. */}}

@@ -1,6 +1,7 @@
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { scratchDirectory } from "../../cluster/reaper.ts";
 import { chartFolder, helm, renderChart } from "../chart.ts";
 import { restrictedNamespace } from "../site.ts";
 import type { World } from "../world.ts";
@@ -89,12 +90,28 @@ export async function lintsClean(): Promise<void> {
   expect(report).not.toMatch(/\[(WARNING|ERROR)\]/);
 }
 
+/** A parent chart can switch the chart on and off with Helm's usual condition, and give it an alias in camel case. */
+export async function worksAsDependency(): Promise<void> {
+  const parent = scratchDirectory("parent");
+  cpSync(chartFolder, join(parent, "charts", "rstore"), { recursive: true });
+  const dependencies = [{ name: "rstore", version: "*", alias: "keyStore", condition: "keyStore.enabled" }];
+  const chart = { apiVersion: "v2", name: "platform", version: "1.0.0", dependencies };
+  writeFileSync(join(parent, "Chart.yaml"), JSON.stringify(chart));
+  const render = (isEnabled: boolean) =>
+    helm("template", "shop", parent, "--set", `global.team=a,keyStore.enabled=${isEnabled}`);
+  expect(await render(true)).toMatch(/kind: Deployment\nmetadata:\n +name: shop-keystore\n/);
+  expect((await render(false)).trim()).toBe("");
+}
+
+/** Helm and parent charts set these values. The templates don't read them. */
+const valuesOfParents: readonly string[] = ["global", "enabled"];
+
 /** Each value of the schema has an effect on the rendered chart. */
 export async function everyValueCounts(): Promise<void> {
   const schema = JSON.parse(readFileSync(join(chartFolder, "values.schema.json"), "utf8")) as Schema;
   const off = await renderChart({ ...release, values: {} });
   const monitored = await renderChart({ ...release, values: { monitoring: { enabled: true } } });
-  for (const path of leaves(schema).filter((name) => name !== "global")) {
+  for (const path of leaves(schema).filter((name) => !valuesOfParents.includes(name))) {
     const value = at(path);
     expect(value, `${path} has no other value in this test`).toBeDefined();
     const [root, ...rest] = path.split(".");
@@ -132,6 +149,7 @@ export async function refusesValues(values: object, message: RegExp): Promise<vo
 
 export const wrongValues: readonly (readonly [what: string, values: object, message: RegExp])[] = [
   ["a value that does not exist", { replica: 2 }, /additional properties 'replica' not allowed/],
+  ["a switch that only a parent chart follows", { enabled: false }, /enabled.*must be true/],
   ["a namespace that is none", { watchNamespaces: ["A_b"] }, /watchNamespaces\/0.*does not match/],
   [
     "one namespace that is no list",
