@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
@@ -25,6 +25,8 @@ const sources = loadSources(packages);
 function expectNone(violations: readonly Violation[]): void {
   expect(describeViolations(violations)).toBe("");
 }
+
+const withoutGit = !existsSync(join(repositoryRoot, ".git")) && "they need a clone with Git";
 
 describe("architecture rules of the repository", () => {
   it("imports between folders follow the table of allowed directions", () =>
@@ -60,16 +62,21 @@ describe("architecture rules of the repository", () => {
     );
     expect(missing).toEqual([]);
   });
-  it.skipIf(announced(!existsSync(join(repositoryRoot, ".git")) && "they need a clone with Git"))(
-    "Git for Windows checks out files with their own line ends",
-    () => {
-      const files = execFileSync("git", ["ls-files", "--eol"], { cwd: repositoryRoot, encoding: "utf8" });
-      const changed = files
-        .split("\n")
-        .filter((line) => line !== "" && !line.includes("attr/text=auto eol=lf"));
-      expect(changed).toEqual([]);
-    },
-  );
+  it.skipIf(announced(withoutGit))("no file has the markers of a merge conflict", () => {
+    const search = ["grep", "--untracked", "-I", "-n", "-E", "^(<{7}|>{7}|[|]{7}) "];
+    // Code 1: nothing was found.
+    expect(spawnSync("git", search, { cwd: repositoryRoot, encoding: "utf8" })).toMatchObject({
+      status: 1,
+      stdout: "",
+    });
+  });
+  it.skipIf(announced(withoutGit))("Git for Windows checks out files with their own line ends", () => {
+    const files = execFileSync("git", ["ls-files", "--eol"], { cwd: repositoryRoot, encoding: "utf8" });
+    const changed = files
+      .split("\n")
+      .filter((line) => line !== "" && !line.includes("attr/text=auto eol=lf"));
+    expect(changed).toEqual([]);
+  });
   it("the lock file contains no host name of a registry", () =>
     expectNone(checkLockFile("package-lock.json", readRepositoryFile("package-lock.json"))));
   it("package.json says of each package whether its install scripts may run, which npm 12 asks for", () => {

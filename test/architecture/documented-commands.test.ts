@@ -1,5 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { statusSchema, unseenStatus } from "@rstore/operator/internal/api/v1alpha1/status-schema";
 import { configSchema, flagName } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
@@ -52,6 +53,21 @@ describe("the commands of the manual", () => {
     );
     expect(flags.length).toBeGreaterThan(10);
     expect(flags.filter(({ flag }) => !known.includes(flag))).toEqual([]);
+  });
+
+  it("ask only for fields and conditions that the status of a store has", () => {
+    const { conditions } = unseenStatus;
+    const known = [...Object.keys(statusSchema.shape), ...conditions.map(({ type }) => type)];
+    const named = [...callsOf("kubectl")]
+      .filter(({ words }) => /^rstores?\b/.test(words[1] ?? ""))
+      .flatMap(({ path, words }) =>
+        [...words.join(" ").matchAll(/(?:\.status\.|condition=)(\w+)/g)].map(([, name]) => ({
+          path,
+          name: name!,
+        })),
+      );
+    expect(named.length).toBeGreaterThan(10);
+    expect(named.filter(({ name }) => !known.includes(name))).toEqual([]);
   });
 
   it("set only values that the chart has", () => {

@@ -157,10 +157,6 @@ describe("references in the documents", () => {
     const refused = specs.filter(({ spec }) => checkSpec(spec).kind === "refused");
     expect(refused).toEqual([]);
   });
-  it("no document has the markers of a merge conflict", () => {
-    const marked = documents.filter(({ text }) => /^([<>|])\1{6} /m.test(text));
-    expect(marked.map(({ path }) => path)).toEqual([]);
-  });
   it("guides and runbooks name only existing panels and metrics", () => {
     const reference = readRepositoryFile("docs/reference/metrics.md");
     for (const { path, text } of documents) {
