@@ -14,8 +14,7 @@ export interface Cluster {
 
 /** The cluster of this pod. */
 export async function ownCluster(): Promise<Cluster> {
-  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
-  if (host === undefined) throw new Error("--label works only in a pod");
+  const { KUBERNETES_SERVICE_HOST: host = "", KUBERNETES_SERVICE_PORT: port } = process.env;
   return {
     api: `https://${host.includes(":") ? `[${host}]` : host}:${port}`,
     namespace: await readFile(`${account}/namespace`, "utf8"),

@@ -21,9 +21,14 @@ const options = {
 export function readOptions() {
   try {
     const { values } = parseArgs({ options });
-    if (!values.help) return values;
-    console.log(help);
-    process.exit();
+    if (values.help) {
+      console.log(help);
+      process.exit();
+    }
+    if (values.label !== undefined && process.env.KUBERNETES_SERVICE_HOST === undefined) {
+      throw new Error("--label works only in a pod");
+    }
+    return values;
   } catch (error) {
     console.error(`${(error as Error).message}\n\n${help}`);
     process.exit(2);

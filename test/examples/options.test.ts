@@ -31,3 +31,14 @@ describe.each([
     expect(status).toBe(2);
   });
 });
+
+test("the gateway refuses --label outside of a pod before it starts", () => {
+  const main = fileURLToPath(new URL("../../examples/sharded/main.ts", import.meta.url));
+  const env = { ...process.env, KUBERNETES_SERVICE_HOST: undefined };
+  // Without the guard, the wrong address ends the program before it connects.
+  const args = [main, "--label", "shop=keys", "--map", ""];
+  expect(spawnSync(process.execPath, args, { encoding: "utf8", env })).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/^--label works only in a pod/),
+  });
+});
