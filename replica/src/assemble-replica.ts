@@ -41,6 +41,8 @@ export interface AssemblyParts<Transport extends PeerTransport> {
   readonly hostProblems?: () => readonly string[];
   /** Whether the data directory waits because too many files are open. */
   readonly waitsForFiles?: () => boolean;
+  /** Reported while the replica belongs to no cluster. */
+  readonly blankProblem?: string | undefined;
   /** Called when the process must end. Nothing may be sent or answered afterwards. */
   readonly failed: (error: FatalError) => void;
   readonly createTransport: (handler: PeerHandler) => Transport;

@@ -8,6 +8,7 @@ import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
+import { RestoredDirectory } from "./restore/restored-directory.ts";
 import { systemClock } from "./runtime/clock.ts";
 import { loadConfig } from "./runtime/load-config.ts";
 import { startReplica } from "./server.ts";
@@ -67,6 +68,34 @@ test("during the recovery of the disk the replica is alive, and reports why it i
   const blank = await (await probe("readyz")).json();
   expect(blank).toEqual({ ready: false, reasons: ["not initialised: the replica belongs to no cluster"] });
   await replica.stop();
+});
+
+test("a blank replica names the data of a member that was moved into its data directory", async () => {
+  const any = "127.0.0.1:0";
+  const settings = { clientListen: any, peerListen: any, metricsListen: any, reserveBytes: 0 };
+  // The first two are no such data: a reset has set one aside, and the other is a file.
+  const [aside, file, nested] = ["removed-00000000000000a1", "notes", "rstore-new"];
+  await writeFile(join(path, file), "");
+  for (const name of [aside, nested]) {
+    const restored = await RestoredDirectory.create(loadConfig({ dataDir: join(path, name) }, {}), () => {});
+    await restored.finish(10n);
+  }
+  const port = await freePort();
+  const config = loadConfig({ ...settings, dataDir: path, clientListen: `127.0.0.1:${port}` }, {});
+  const log = createLogger({ level: "silent", format: "json", name: "" });
+  const replica = await startReplica(config, log, () => {});
+  onTestFinished(() => replica.stop());
+  const answer = await fetch(`http://127.0.0.1:${port}/rstore.v1.MaintenanceService/Status`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: "{}",
+  });
+  expect(await answer.json()).toMatchObject({
+    problems: [
+      expect.stringContaining("not initialised"),
+      expect.stringContaining(`the data of a member is in ${join(path, nested)}, and is not used`),
+    ],
+  });
 });
 
 test("the log names the ports that the system has chosen", async () => {

@@ -14,6 +14,7 @@ import { ProcessWatch } from "./metrics/process-watch.ts";
 import { Metrics } from "./metrics.ts";
 import { SESSION_MAX_ANSWERS } from "./mvcc/limits.ts";
 import { decodeConfiguration } from "./raft/confchange/codec.ts";
+import { nestedDirectoryProblem } from "./restore/nested-directory.ts";
 import { refuseUnfinishedRestore } from "./restore/restore-mark.ts";
 import { ownAccessRoutes } from "./rpc/access-service.ts";
 import { createBackupApi } from "./rpc/backup-service.ts";
@@ -172,7 +173,7 @@ async function openDirectory(
   log: ReplicaEvents,
   metrics: Metrics,
   failed: (error: FatalError) => void,
-): Promise<{ directory: DataDirectory; waitsForFiles: () => boolean }> {
+): Promise<{ directory: DataDirectory; waitsForFiles: () => boolean; blankProblem: string | undefined }> {
   const noted = (note: string): void => log.record("storage.repaired", { note });
   const machine = withPatience(systemMachine, noted);
   const opened = await openDataDirectory(config.dataDir, {
@@ -186,7 +187,8 @@ async function openDirectory(
     logFlushed: (entries) => metrics.runtime.logFlushEntries.observe(entries),
   });
   const directory = config.join === "" ? opened : await withNewIdIfBlank(opened);
-  return { directory, waitsForFiles: () => machine.isWaiting() };
+  const blankProblem = await nestedDirectoryProblem(config.dataDir);
+  return { directory, waitsForFiles: () => machine.isWaiting(), blankProblem };
 }
 
 /** The one place that decides who may do what, on the ports for clients and metrics. */

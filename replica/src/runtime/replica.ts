@@ -59,6 +59,8 @@ interface ReplicaParts {
   readonly hostProblems?: (() => readonly string[]) | undefined;
   /** Whether the data directory waits because too many files are open. */
   readonly waitsForFiles?: (() => boolean) | undefined;
+  /** Reported while the replica belongs to no cluster. */
+  readonly blankProblem?: string | undefined;
 }
 
 /** Serves the RPC layer with the member that runs in this replica, if there is one. */
@@ -139,9 +141,16 @@ export class Replica implements ReplicaApi, StateReads {
     const { resetting } = this.#lifecycle;
     const isLeaking = !resetting && this.#lifecycle.directory.snapshots.storeLeaksPages;
     const leaks = isLeaking ? LEAKING_STORE : undefined;
-    const further = [this.#secondCluster(), refused, other, leaks, ...disk, this.#stalledDisk()].filter(
-      (problem) => problem !== undefined,
-    );
+    const blank = this.identity().clusterId === 0n ? this.#parts.blankProblem : undefined;
+    const further = [
+      blank,
+      this.#secondCluster(),
+      refused,
+      other,
+      leaks,
+      ...disk,
+      this.#stalledDisk(),
+    ].filter((problem) => problem !== undefined);
     return [...this.#notServing("all"), ...further, ...(this.#parts.hostProblems?.() ?? [])];
   }
 
