@@ -7,11 +7,12 @@ import { runCli } from "../../testing/cli-run.ts";
 import { emptyTarget } from "../../testing/empty-target.ts";
 import { writeBackup } from "../../testing/write-backup.ts";
 import { planRestore } from "./plan-restore.ts";
-import { readPlan } from "./restore-backup.ts";
+import { readPlan, restoreParts } from "./restore-backup.ts";
 import { nameOf } from "./targets/backup-name.ts";
 
 vi.mock("node:fs", { spy: true });
 vi.mock("node:fs/promises", { spy: true });
+vi.mock("./restore-backup.ts", { spy: true });
 
 /** Root may read a file of any mode, so the tests can't use real permissions. */
 const denied = Object.assign(new Error("permission denied"), { code: "EACCES", path: "backups" });
@@ -29,6 +30,22 @@ test("with backups of several clusters a restore asks which one is meant", async
   00000000000000c2, last at 1970-01-01T00:00:02.000Z with revision 1
   00000000000000c1, last at 1970-01-01T00:00:01.000Z with revision 910233`);
   expect(existsSync(dataDir)).toBe(false);
+});
+
+test("a restore of the newest state says when that was backed up, since backups may have stopped long ago", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10, timeMs: Date.UTC(2026, 0) });
+  await writeBackup(target, { afterRevision: 10, revision: 20, timeMs: Date.UTC(2026, 1) });
+  const restore = async (...flags: string[]): Promise<string> => {
+    const result = { clusterId: "c2", memberId: "a1", revision: "30", keys: 20, leases: 0 };
+    vi.mocked(restoreParts).mockResolvedValueOnce(result);
+    return (await runCli(["restore", folder, ...flags])).stdout;
+  };
+  const time = "2026-02-01T00:00:00.000Z";
+  expect(await restore()).toContain(`, backed up at ${time}\n`);
+  expect(JSON.parse(await restore("--output", "json"))).toMatchObject({ from: { revision: 20, time } });
+  // This state is older than the increment that contains it.
+  expect(await restore("--revision", "15")).not.toContain("backed up at");
 });
 
 test.each([0, 10, 100])(

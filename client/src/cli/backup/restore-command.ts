@@ -34,6 +34,8 @@ interface Source {
   /** For the user, such as "cluster 12ab". */
   readonly of: string;
   readonly clusterId: string | undefined;
+  /** When the state was backed up. Only known for the newest state of backups. */
+  readonly time?: string;
   close?(): Promise<void>;
 }
 
@@ -58,11 +60,12 @@ export async function restoreBackup(
       progress: (bytes) => progress.show(bytes),
     });
     progress.clear();
-    const { clusterId, revision } = source;
-    const from = { ...(clusterId !== undefined && { clusterId }), revision };
+    const { clusterId, revision, time } = source;
+    const from = { ...(clusterId !== undefined && { clusterId }), revision, ...(time && { time }) };
+    const when = time === undefined ? "" : `, backed up at ${time}`;
     await context.print({ ...result, revision: Number(result.revision), from }, () =>
       [
-        `restored ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")} from revision ${revision} of ${source.of}`,
+        `restored ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")} from revision ${revision} of ${source.of}${when}`,
         `the new cluster ${result.clusterId} begins at revision ${result.revision}: start its first replica on ${result.dataDir}`,
         "start the other replicas with empty data directories: each further restore makes another cluster",
       ].join("\n"),
@@ -168,6 +171,7 @@ export async function openBackups(
     newest: all.reduce((newest, entry) => Math.max(newest, entry.revision), 0),
     of: `cluster ${from}`,
     clusterId: from,
+    ...(revision === undefined && { time: new Date(plan.files.at(-1)!.timeMs).toISOString() }),
   };
 }
 
