@@ -104,6 +104,8 @@ function adviceFor({ code, syscall }: NodeJS.ErrnoException): string {
     return "a replica renames the folders in it, which is impossible if they are part of a container image: copy the directory to a volume";
   if (code === "EBUSY")
     return "a replica renames and deletes the folders in it, so none of them may be a mount point";
+  if (code === "EROFS")
+    return "it is mounted read-only: look for disk errors in dmesg, and at the options of the mount. A unit of systemd with ProtectSystem= needs the directory in ReadWritePaths=";
   const owner = code === "EACCES" ? "; give it and all its files to this user (chown -R)" : "";
   return `it must be a directory that this user may write to${owner}`;
 }
