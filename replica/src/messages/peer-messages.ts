@@ -90,7 +90,7 @@ export const peerMessages = defineMessages({
     fields: { peerUrl: "the address of the other member", why: "why a connection with TLS failed" },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["peerUrl", "why"] },
     meaning:
-      "With `--peer-tls optional`, a member is connected without TLS if it doesn't speak TLS, or if one of the two members does not accept the certificate of the other.",
+      "With `--peer-tls optional`, a member is connected without TLS if it doesn't speak TLS, or if one of the two members does not accept the certificate of the other. A member that is down is also sought at the IP address that its calls came from. If another replica answers there, as behind NAT, the line names that address and its certificate, and needs no action.",
     action:
       "None while TLS is introduced. Otherwise give that member its certificate, or correct it, before you set `--peer-tls required`.",
   },
