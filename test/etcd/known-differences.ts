@@ -262,6 +262,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "The caller learns that the role has not got a right.",
   },
   {
+    call: "AuthStatus: `authRevision` after AuthEnable, or after UserGrantRole for a role that the user has",
+    etcd: "stays the same",
+    rstore: "rises by one",
+    reason: "Programs need the number only to sign etcd's tokens themselves, which rstore does not accept.",
+  },
+  {
     call: "UserChangePassword for a user without a password",
     etcd: "succeeds, but the user still can't log in",
     rstore: "the user logs in with the new password",
