@@ -9,9 +9,10 @@ import {
   successorsOf,
 } from "./membership.ts";
 import { allMissingLinks, describeLinks } from "./missing-links.ts";
+import type { Slot } from "./observation.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import type { View } from "./view.ts";
+import { hasDeniedDirectory, hasLastingCopy, isDataGoing, type View } from "./view.ts";
 
 /**
  * Promotes newcomers in one joint change. Those in slots below `grownFrom` fill a gap and do not wait for those that
@@ -37,6 +38,8 @@ function promote(goal: Goal, slots: readonly number[]): Outcome {
   const { view } = goal;
   const newcomers = slots.map((slot) => newcomerAt(goal, slot));
   const ready = newcomers.filter((id) => isReadyLearner(view, id)) as MemberId[];
+  const hindered = planUnfitNewcomers(view, ready);
+  if (hindered !== undefined) return hindered;
   if (ready.length < slots.length) {
     const waiting = slots.filter((_, i) => !isReadyLearner(view, newcomers[i]));
     const message = `new members are catching up: ${describeSlots(view, waiting)}`;
@@ -54,6 +57,35 @@ function promote(goal: Goal, slots: readonly number[]): Outcome {
       ? trouble("QuorumAtRisk", `${reason}. This has to wait: too few members are alive`)
       : progress("ChangingMembers", reason);
   return { proposal, findings: [finding] };
+}
+
+/**
+ * Keeps the vote from newcomers that would not come back after a restart, because the majority of the larger store may
+ * depend on them. A newcomer whose claim or files were deleted is restarted. Returns undefined if the
+ * promotion may go on.
+ */
+function planUnfitNewcomers(view: View, ids: readonly MemberId[]): Outcome | undefined {
+  // Without a lasting copy among the voters, a newcomer's copy may be the last one that can be saved.
+  if (!hasLastingCopy(view)) return undefined;
+  const slots = ids.flatMap((id) => view.slot(view.slotOf(id) ?? -1) ?? []);
+  const going = slots.find(isDataGoing);
+  if (going !== undefined) return restartNewcomer(going);
+  const denied = slots.filter(hasDeniedDirectory).map(({ index }) => index);
+  if (denied.length === 0) return undefined;
+  const message = `new members get no vote until they may write to their data directories: ${describeSlots(view, denied)}`;
+  return { findings: [progress("CatchingUp", message)] };
+}
+
+function restartNewcomer({ index: slot, replica }: Slot): Outcome {
+  const { uid } = replica!;
+  const reason = `the claim or the files of the new member in slot ${slot} were deleted: restart before it gets a vote`;
+  return {
+    proposal: {
+      latch: { kind: "Restart", reason, slot, uid },
+      steps: [{ kind: "restartSlot", slot, replicaUid: uid, how: "delete", reason }],
+    },
+    findings: [progress("CatchingUp", reason)],
+  };
 }
 
 /**

@@ -326,8 +326,50 @@ given:
   budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
   slots: [ { says: member a }, { says: member b, claim: deleting }, { says: member c } ]
 steps:
-  - "latch ChangeMembership a c b @10 # promote to voters: b (slot 1)"
-  - "changeMembership @10 voters a c b # promote to voters: b (slot 1)"
+  - "setBudget 2 of 0 2 # evictions must leave 2 of the voters in slots 0, 2"
+  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
 conditions:
-  Progressing: "True ChangingMembers: promote to voters: b (slot 1)"
+  Progressing: "True CatchingUp: the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
   Degraded: "True ScaleInWaits: the scale-in to 2 replicas waits until these members have new volumes: b (slot 1)"
+---
+title: "a new member that has lost its files is restarted before it gets a vote"
+given:
+  spec: { replicas: 2 }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b }
+  budget: { minAvailable: 2, voters: [ 0, 1 ] }
+  slots: [ { says: member a }, { says: lost-directory b } ]
+steps:
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+---
+title: "a new member on a deleted claim is restarted while another one catches up"
+given:
+  spec: { replicas: 3 }
+  status: { scaleOut: { generation: 1, target: 3, from: 1, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b c, behind: b }
+  budget: { minAvailable: 1, voters: [ 0 ] }
+  slots: [ { says: member a }, { says: member b }, { says: member c, claim: deleting } ]
+steps:
+  - "latch Restart slot 2 pod-2 @10 # the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
+  - "restartSlot 2 pod-2 delete # the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
+---
+title: "a new member gets no vote while it may not write to its data directory"
+given:
+  spec: { replicas: 2 }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b }
+  budget: { minAvailable: 2, voters: [ 0, 1 ] }
+  slots: [ { says: member a }, { says: denied-directory b } ]
+steps:
+  - "setBudget 2 of 0 # no voter may be evicted for now"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; new members get no vote until they may write to their data directories: slot 1"
+  Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
