@@ -76,7 +76,7 @@ it("a member that has not applied a new user yet accepts the user's token once i
   const newest = replica.rules!;
   let rules = { revision: 0, tokenKey: newest.tokenKey, user: () => undefined } as unknown as AccessState;
   Object.defineProperty(replica, "rules", { get: () => rules });
-  const credentials = { token, password: undefined, certificateName: undefined };
+  const credentials = { token, password: undefined, certificateName: undefined, isEncrypted: false };
   replica.read = () => Promise.reject(new Error("no leader confirmed the read"));
   await expect(async () => identities.callerOf(credentials)).rejects.toMatchObject({ reason: "not-ready" });
   replica.read = async () => {

@@ -19,7 +19,10 @@ const answers = new Map<DescMethod, string>([
     Lease.method.leaseTimeToLive,
     "as in etcd, but the member that is asked estimates the time. Just after members were paused or restarted, it can be wrong by up to 10 s",
   ],
-  [Cluster.method.memberList, "the members, with the client URLs that they advertise"],
+  [
+    Cluster.method.memberList,
+    "the members, with the client URLs that they advertise; for a caller with TLS, these begin with `https`",
+  ],
   [memberAdd, membersAnswer],
   [memberRemove, membersAnswer],
   [memberUpdate, membersAnswer],

@@ -2,7 +2,10 @@ import { execFile } from "node:child_process";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { createClient } from "@connectrpc/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Client } from "@rstore/client";
+import { Cluster as Members } from "@rstore/proto/etcd/rpc";
 import { announced } from "@rstore/proto/testing/skips";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -51,6 +54,21 @@ describe("a replica with TLS for clients", () => {
     const flags = ["--endpoints", url, "--ca-file", authority.caFile, "-o", "json"];
     const { stdout } = await run(process.execPath, [rstore, ...flags, "status"]);
     expect(JSON.parse(stdout)).toMatchObject([{ endpoint: url, role: "leader" }]);
+  });
+
+  it("lists https URLs for etcd clients that have TLS, and the advertised http URLs for others", async () => {
+    const { cluster, url } = await replicaWithTls();
+    for (const baseUrl of [url, cluster.replica(0).clientUrl]) {
+      const listed = { members: [{ clientURLs: [baseUrl] }] };
+      const transport = createGrpcTransport({ baseUrl, nodeOptions: { ca: authority.cert } });
+      expect(await createClient(Members, transport).memberList({})).toMatchObject(listed);
+      // Patroni uses the JSON gateway over HTTP/1.1.
+      for (const protocol of ["--http1.1", "--http2-prior-knowledge"]) {
+        const flags = ["-sS", protocol, "--cacert", authority.caFile, "-d", "{}"];
+        const { stdout } = await run("curl", [...flags, `${baseUrl}/v3/cluster/member/list`]);
+        expect(JSON.parse(stdout), protocol).toMatchObject(listed);
+      }
+    }
   });
 
   it.skipIf(announced(missing))("is called by etcdctl with the file of the authority", async () => {

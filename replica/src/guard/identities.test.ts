@@ -27,7 +27,12 @@ describe("a member without a majority", () => {
     const identities = failingWith(reason);
     const { token } = await identities.login("alice", "secret", options);
     expect(
-      await identities.callerOf({ token, password: undefined, certificateName: undefined }),
+      await identities.callerOf({
+        token,
+        password: undefined,
+        certificateName: undefined,
+        isEncrypted: false,
+      }),
     ).toMatchObject({ user: "alice" });
   });
 
@@ -58,7 +63,12 @@ describe("a password that is set while the member checks one", () => {
     const identities = await changingTo(next);
     const { token } = await identities.login("alice", next, options);
     expect(
-      await identities.callerOf({ token, password: undefined, certificateName: undefined }),
+      await identities.callerOf({
+        token,
+        password: undefined,
+        certificateName: undefined,
+        isEncrypted: false,
+      }),
     ).toMatchObject({ user: "alice" });
   });
 

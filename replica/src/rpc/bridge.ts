@@ -9,7 +9,7 @@ import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import { errorCodes, type HeaderFields, type StreamHandler } from "@rstore/proto/http2/types";
 import { assert } from "../assert.ts";
-import { type CallerSocket, copyCertificateName } from "./caller-credentials.ts";
+import { type CallerSocket, copyCallerTls } from "./caller-credentials.ts";
 import { createSocketPair } from "./socket-pair.ts";
 import { isTrailersOnly } from "./trailers-only.ts";
 
@@ -54,7 +54,7 @@ export class Bridge {
     const [near, far] = createSocketPair();
     let isNamed = false;
     this.#server.once("session", (opened) => {
-      copyCertificateName(this.#caller, opened);
+      copyCallerTls(this.#caller, opened);
       isNamed = true;
     });
     this.#server.emit("connection", far);

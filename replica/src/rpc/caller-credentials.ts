@@ -4,35 +4,39 @@ import type { Credentials } from "../runtime/request-context.ts";
 import { firstValue } from "./first-value.ts";
 import type { NodeRequest } from "./node-request.ts";
 
-/** The name in the certificate of a connection; null if there is none. It is stored in the socket or session. */
-const nameKey = Symbol("certificate name");
+/** The TLS state of a connection is stored in its socket or session. */
+const tlsKey = Symbol("TLS of the caller");
 
 /** A socket, or the HTTP/2 session of a connection within this process. */
 export type CallerSocket = object;
 
-type Named = Partial<Pick<TLSSocket, "authorized" | "getPeerCertificate">> & { [nameKey]?: string | null };
+type CallerTls = Pick<Credentials, "certificateName" | "isEncrypted">;
+type WithTls = Partial<Pick<TLSSocket, "encrypted" | "authorized" | "getPeerCertificate">> & {
+  [tlsKey]?: CallerTls;
+};
+
+function tlsOf(socket: WithTls): CallerTls {
+  socket[tlsKey] ??= { certificateName: certificateNameOf(socket), isEncrypted: socket.encrypted === true };
+  return socket[tlsKey];
+}
 
 /** Certificates of unknown authorities have no name. */
-function certificateNameOf(socket: CallerSocket): string | undefined {
-  const named = socket as Named;
-  if (named[nameKey] === undefined) {
-    // Some certificates have several names, of which none is the caller's.
-    const name: unknown = named.authorized === true ? named.getPeerCertificate?.().subject?.CN : undefined;
-    named[nameKey] = typeof name === "string" && name !== "" ? name : null;
-  }
-  return named[nameKey] ?? undefined;
+function certificateNameOf(socket: WithTls): string | undefined {
+  // Some certificates have several names, of which none is the caller's.
+  const name: unknown = socket.authorized === true ? socket.getPeerCertificate?.().subject?.CN : undefined;
+  return typeof name === "string" && name !== "" ? name : undefined;
 }
 
 /** For the session of a connection within this process, which continues the one of a caller. */
-export function copyCertificateName(from: CallerSocket, to: Http2Session): void {
-  (to as Named)[nameKey] = certificateNameOf(from) ?? null;
+export function copyCallerTls(from: CallerSocket, to: Http2Session): void {
+  (to as WithTls)[tlsKey] = tlsOf(from);
 }
 
 const basic = /^Basic +/i;
 
 export function callerOf(request: NodeRequest): CallerSocket {
   const session = "stream" in request ? request.stream.session : undefined;
-  return session !== undefined && nameKey in session ? session : request.socket;
+  return session !== undefined && tlsKey in session ? session : request.socket;
 }
 
 /** Reads headers and certificate only if access control needs them. */
@@ -61,6 +65,10 @@ export class CallerCredentials implements Credentials {
   }
 
   get certificateName(): string | undefined {
-    return certificateNameOf(this.#socket);
+    return tlsOf(this.#socket).certificateName;
+  }
+
+  get isEncrypted(): boolean {
+    return tlsOf(this.#socket).isEncrypted;
   }
 }

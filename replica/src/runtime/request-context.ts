@@ -11,6 +11,8 @@ export interface Credentials {
   readonly password: { readonly user: string; readonly password: string } | undefined;
   /** The common name of the caller's certificate, which the authority of the port has issued. */
   readonly certificateName: string | undefined;
+  /** Whether the caller's connection has TLS. */
+  readonly isEncrypted: boolean;
 }
 
 /** One request of a client, from its arrival until its writes are applied. Its log lines and spans belong together. */
