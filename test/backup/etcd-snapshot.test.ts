@@ -153,3 +153,12 @@ it.each([
   const restore = await restoreCommandFor([{ name: "authUsers", entries: () => [users] }]);
   expect((await rstore(undefined, restore)).stderr).toContain(`${cause}: access control is off`);
 });
+
+it("the restore of a snapshot refuses the options that choose among backups", async () => {
+  const restore = await restoreCommandFor([]);
+  const choices = ["--revision", "5", "--cluster", "00000000000000c1", "--without", "one"];
+  expect(await rstore(undefined, [...restore, ...choices])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("leave out --revision, --cluster, --without"),
+  });
+});

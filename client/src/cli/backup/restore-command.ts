@@ -107,11 +107,15 @@ async function openEtcd(
   const { openEtcdSnapshot } = await import("./etcd/etcd-snapshot.ts");
   const snapshot = await openEtcdSnapshot(path);
   if (snapshot === undefined) return undefined;
-  if (flags.revision !== undefined || flags.time !== undefined) {
+  const choices = (["revision", "time", "cluster", "without"] as const).filter(
+    (name) => flags[name] !== undefined,
+  );
+  if (choices.length > 0) {
     await snapshot.close();
+    const options = choices.map((name) => `--${name}`).join(", ");
     throw new CliError(
       exitCodes.usage,
-      "a snapshot of etcd is restored at its newest revision: leave out --revision and --time",
+      `a snapshot of etcd is restored at its newest revision: leave out ${options}`,
     );
   }
   // A snapshot that etcdctl saved from rstore contains no users, even if access control was on.
