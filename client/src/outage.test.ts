@@ -36,11 +36,11 @@ test("a stream that is served does not end the outage of a stuck one, until that
   const onOutage = vi.fn();
   const { calls } = clientOf(["http://localhost:1"], { onOutage, discover: false });
   const stopping = new AbortController();
-  const stuck = resume(calls, stopping.signal, () => {
+  const stuck = resume(calls, { signal: stopping.signal }, () => {
     nowMs += 4_000;
     throw new AttemptError("unavailable", "refused", { applied: "no" });
   }).next();
-  const served = resume(calls, undefined, async function* ({ heard }) {
+  const served = resume(calls, {}, async function* ({ heard }) {
     for (;;) yield heard();
   });
   await expect.poll(() => onOutage).toHaveBeenCalled();
@@ -61,7 +61,7 @@ test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([
   vi.spyOn(client.calls.leases, "grant").mockRejectedValue(noLeader);
   const stopping = new AbortController();
   const waiting = wait(client, stopping.signal);
-  const stream = resume(client.calls, undefined, async function* ({ heard }) {
+  const stream = resume(client.calls, {}, async function* ({ heard }) {
     for (;;) yield heard();
   });
   await expect.poll(() => onOutage).toHaveBeenCalled();

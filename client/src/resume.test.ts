@@ -99,7 +99,7 @@ test("a failed stream ends its request before it waits for the list of members",
   const calls = new Calls({ endpoints: ["http://a:4001"] }, connectWith(), async () =>
     steps.push("discover"),
   );
-  const stream = resume(calls, undefined, async function* ({ signal }) {
+  const stream = resume(calls, {}, async function* ({ signal }) {
     if (steps.length === 0) {
       signal.addEventListener("abort", () => steps.push("abort"));
       throw new AttemptError("deadline-exceeded", "the member sends nothing", { applied: "no" });
@@ -117,7 +117,7 @@ test("for a minute, new streams avoid a member at which a stream has waited in v
   const askedByTwoStreams = async (): Promise<string[]> => {
     const asked: string[] = [];
     for (const _ of [1, 2]) {
-      await resume(calls, undefined, async function* ({ endpoint, heard }) {
+      await resume(calls, {}, async function* ({ endpoint, heard }) {
         asked.push(endpoint.url);
         // A member whose disk hangs still starts a watch.
         heard();

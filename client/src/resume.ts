@@ -26,6 +26,12 @@ export interface StreamAttempt {
   readonly accepted: () => void;
 }
 
+export interface StreamOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Whether the stream waits for a free place even before it has begun. */
+  readonly waitsForPlace?: boolean;
+}
+
 /**
  * Runs a stream. If its replica fails, the stream continues at another replica, or at the same one if there is no
  * other. `run` returns when the stream is complete. The stream ends with the signal, or with an error that is not
@@ -33,7 +39,7 @@ export interface StreamAttempt {
  */
 export async function* resume<T>(
   calls: Calls,
-  signal: AbortSignal | undefined,
+  { signal, waitsForPlace = false }: StreamOptions,
   run: (attempt: StreamAttempt) => AsyncGenerator<T, void, undefined>,
 ): AsyncGenerator<T, void, undefined> {
   const { endpoints, closed } = calls;
@@ -78,7 +84,7 @@ export async function* resume<T>(
         // Another replica may be newer.
         const isOld = error.reason === "unimplemented" && failures <= endpoints.urls.length;
         // A stream that has already started waits for a free place. A new stream fails with the limit.
-        const isFull = !hasBegun && failures > endpoints.urls.length && lacksPlace(error);
+        const isFull = !hasBegun && !waitsForPlace && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
         calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());

@@ -6,7 +6,7 @@ import type { KeyScope } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, rangeRequest } from "./operations.ts";
-import { resume, type StreamAttempt } from "./resume.ts";
+import { resume, type StreamAttempt, type StreamOptions } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import type { KeyValue, ScanOptions } from "./types.ts";
 import { withinSilence } from "./within-silence.ts";
@@ -26,10 +26,9 @@ export function scan(
   return scanRange(calls, rangeRequest(scope, range), { cut: scope.prefix.length, signal, cluster });
 }
 
-interface RangeScan {
+interface RangeScan extends StreamOptions {
   /** The length of the prefix that is removed from each key. */
   readonly cut: number;
-  readonly signal: AbortSignal | undefined;
   readonly cluster: SameCluster;
   /** Receives the revision of the read before the first key. */
   readonly onRead?: (revision: bigint) => void;
@@ -39,7 +38,7 @@ interface RangeScan {
 export function scanRange(
   calls: Calls,
   range: RangeRequest,
-  { cut, signal, cluster, onRead }: RangeScan,
+  { cut, cluster, onRead, ...stream }: RangeScan,
 ): AsyncGenerator<KeyValue, void, undefined> {
   if (range.prefix) {
     // A range with an end can continue after any key.
@@ -48,7 +47,7 @@ export function scanRange(
   }
   let hasRead = false;
   let silenceMaxMs = silenceFirstMs;
-  return resume(calls, signal, async function* (attempt) {
+  return resume(calls, stream, async function* (attempt) {
     // The stream broke after the last key of the range.
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
     const silent = (): AttemptError => {

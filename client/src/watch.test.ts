@@ -3,7 +3,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import type { WatchRequest } from "@rstore/proto/rstore/v1/watch";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { type Client, RstoreError, textFrom } from "./index.ts";
+import { type Client, PrefixCache, RstoreError, textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
 
@@ -149,6 +149,36 @@ test("a watch fails with the name of the limit if no replica has a free place", 
   });
   const error = await failure(clientOf([fake]).watch({ key: "a" }).started());
   expect(error).toMatchObject({ reason: "limit-exceeded", facts: { subject: "watches_max" } });
+});
+
+test("a cache that reads its keys again waits until the replicas have a free place", async () => {
+  const full = (subject: string) =>
+    wireError(Reason.LIMIT_EXCEEDED, Outcome.UNSPECIFIED, { subject, limit: 1n });
+  const readErrors = [undefined, full("streams_max"), full("streams_max")];
+  const watchErrors = [
+    wireError(Reason.COMPACTED, Outcome.UNSPECIFIED),
+    full("watches_max"),
+    full("watches_max"),
+  ];
+  const fake = await replica({
+    kv: {
+      rangeStream: async function* () {
+        const error = readErrors.shift();
+        if (error !== undefined) throw error;
+        yield { header: fake.header(), revision: 5n };
+      },
+    },
+    watch: async function* ({ watches: [target] }, { signal }) {
+      const error = watchErrors.shift();
+      if (error !== undefined) throw error;
+      yield { header: fake.header(), response: { case: "started", value: { id: target!.id } } };
+      yield { response: { case: "progress", value: { revision: 9n } } };
+      await once(signal, "abort");
+    },
+  });
+  using cache = await PrefixCache.open(clientOf([fake]));
+  await cache.reached(9n);
+  expect([readErrors, watchErrors]).toEqual([[], []]);
 });
 
 test("a watch ends with the reason compacted if another cluster answers after a failure", async () => {

@@ -18,7 +18,7 @@ import type { KeyScope, WireTarget } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, maybeKeyValue } from "./operations.ts";
-import { resume, type StreamAttempt } from "./resume.ts";
+import { resume, type StreamAttempt, type StreamOptions } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import { scanRange } from "./scan.ts";
 import { stoppable } from "./stoppable.ts";
@@ -36,6 +36,8 @@ type Groups = AsyncGenerator<WatchChanges, void, undefined>;
 
 /** The changes of some keys. It can be read by one loop. See {@link Keyspace.watch}. */
 export class Watch implements AsyncIterable<WatchEvent> {
+  /** @internal For a watch that continues the work of another one. Set it before the watch starts. */
+  waitsForPlace = false;
   readonly #calls: Calls;
   readonly #scope: KeyScope;
   readonly #target: WireTarget;
@@ -160,8 +162,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const stopped = this.#stopping.signal;
     try {
       const signal = given === undefined ? stopped : AbortSignal.any([given, stopped]);
-      if (current === true) yield* this.#state(signal);
-      yield* resume(this.#calls, signal, (attempt) => this.#follow(attempt));
+      const stream = { signal, waitsForPlace: this.waitsForPlace };
+      if (current === true) yield* this.#state(stream);
+      yield* resume(this.#calls, stream, (attempt) => this.#follow(attempt));
     } catch (error) {
       this.#started.reject(error);
       throw error;
@@ -169,7 +172,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /** Returns the present keys. The watch continues with the revision after them. */
-  async *#state(signal: AbortSignal): Groups {
+  async *#state(stream: StreamOptions): Groups {
     const { prefix, key, rangeEnd, toEnd } = this.#target;
     const isOne = !prefix && !toEnd && rangeEnd.length === 0;
     const range = create(RangeRequestSchema, { key, rangeEnd: isOne ? keyAfter(key) : rangeEnd, prefix });
@@ -181,8 +184,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
       return { revision, events, isState: true, partial };
     };
     const state = scanRange(this.#calls, range, {
+      ...stream,
       cut: this.#scope.prefix.length,
-      signal,
       cluster: this.#cluster,
       onRead: (at) => {
         revision = at;

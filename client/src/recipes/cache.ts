@@ -126,6 +126,8 @@ export class PrefixCache {
 
   async #follow(signal: AbortSignal): Promise<void> {
     const watch = this.#store.watch({ prefix: "" }, { current: true, signal });
+    // After a long outage all clients return at once, and may fill the first replica that is back.
+    watch.waitsForPlace = this.#revision !== 0n;
     let events: WatchEvent[] = [];
     for await (const { events: some, isState, partial, revision } of watch.changes()) {
       events.push(...some);
