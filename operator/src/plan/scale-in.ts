@@ -8,9 +8,10 @@ import {
   slotsWithoutVoter,
 } from "./membership.ts";
 import { allMissingLinks, describeNoSuccessor } from "./missing-links.ts";
+import type { Slot } from "./observation.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
-import { counted, isDataGoing, type View } from "./view.ts";
+import { counted, isDataGoing, survivesRestart, type View } from "./view.ts";
 
 /**
  * Removes the voters in the highest slots in one joint change, which also promotes learners that are ready. If the
@@ -26,10 +27,8 @@ export function planScaleIn(goal: Goal): Outcome {
   const rest = view.voters.map(({ id }) => id).filter((id) => !victims.includes(id));
   const target = [...rest, ...newcomers];
   const reason = `scale in to ${counted(goal.wanted, "replica")}: remove ${describeMembers(view, victims)}`;
-  const withoutVolume = needsReplacementsFirst(goal, target, victims)
-    ? target.filter((id) => runsOnDeletedData(view, id))
-    : [];
-  const isSafe = withoutVolume.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
+  const fragile = needsRepairsFirst(goal, target, victims) ? target.filter((id) => isFragile(view, id)) : [];
+  const isSafe = fragile.length === 0 && hasMajorityOfSize(target, view.live, goal.wanted);
   const proposal = isSafe ? proposeVoters(view, target, reason) : undefined;
   if (proposal !== undefined) {
     return { proposal, findings: [progress("ScalingIn", reason)] };
@@ -41,27 +40,39 @@ export function planScaleIn(goal: Goal): Outcome {
   }
   const dead = rest.filter((id) => !view.live.has(id));
   const cause =
-    withoutVolume.length > 0
-      ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
+    fragile.length > 0
+      ? describeRepair(view, fragile)
       : `enough of the remaining members are alive and caught up (missing: ${describeMembers(view, dead) || "new members"})`;
   return { findings: [trouble("ScaleInWaits", `${waits} ${cause}`)] };
 }
 
 /**
- * Whether members whose volumes or files were deleted must be replaced before the scale-in. A store of one or two can't
- * replace them afterwards. A larger store must not remove intact members while those that stay lack an intact majority.
+ * Whether fragile members must be replaced or repaired before the scale-in. A store of one or two stops when one of them
+ * ends. A larger store must not remove intact members while those that stay lack an intact majority.
  */
-function needsReplacementsFirst(
+function needsRepairsFirst(
   { view, wanted }: Goal,
   target: readonly MemberId[],
   victims: readonly MemberId[],
 ): boolean {
   if (wanted <= 2) return true;
-  const intact = new Set([...view.live].filter((id) => !runsOnDeletedData(view, id)));
+  const intact = new Set([...view.live].filter((id) => !isFragile(view, id)));
   return victims.some((id) => intact.has(id)) && !hasMajorityOfSize(target, intact, wanted);
 }
 
-function runsOnDeletedData(view: View, id: MemberId): boolean {
-  const slot = view.slot(view.slotOf(id) ?? -1);
-  return view.live.has(id) && slot !== undefined && isDataGoing(slot);
+/** Whether the member is alive, but would not come back after a restart. */
+function isFragile(view: View, id: MemberId): boolean {
+  const slot = slotOfMember(view, id);
+  return view.live.has(id) && slot !== undefined && !survivesRestart(slot);
+}
+
+function describeRepair(view: View, fragile: readonly MemberId[]): string {
+  const withoutVolume = fragile.filter((id) => isDataGoing(slotOfMember(view, id)!));
+  return withoutVolume.length > 0
+    ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
+    : `these members may write to their data directories: ${describeMembers(view, fragile)}`;
+}
+
+function slotOfMember(view: View, id: MemberId): Slot | undefined {
+  return view.slot(view.slotOf(id) ?? -1);
 }

@@ -60,12 +60,12 @@ function promote(goal: Goal, slots: readonly number[]): Outcome {
 }
 
 /**
- * Keeps the vote from newcomers that would not come back after a restart, because the majority of the larger store may
- * depend on them. A newcomer whose claim or files were deleted is restarted. Returns undefined if the
- * promotion may go on.
+ * Withholds the vote from newcomers that would not come back after a restart, because the majority of the larger store
+ * may depend on them. A newcomer whose claim or files were deleted is restarted. Returns undefined if the promotion may
+ * go on. A replacement needs no such guard, because the voter that it replaces is dead.
  */
 function planUnfitNewcomers(view: View, ids: readonly MemberId[]): Outcome | undefined {
-  // Without a lasting copy among the voters, a newcomer's copy may be the last one that can be saved.
+  // If no voter has a lasting copy, the promotion goes on: a newcomer's copy may be the last one that can be saved.
   if (!hasLastingCopy(view)) return undefined;
   const slots = ids.flatMap((id) => view.slot(view.slotOf(id) ?? -1) ?? []);
   const going = slots.find(isDataGoing);
@@ -78,7 +78,7 @@ function planUnfitNewcomers(view: View, ids: readonly MemberId[]): Outcome | und
 
 function restartNewcomer({ index: slot, replica }: Slot): Outcome {
   const { uid } = replica!;
-  const reason = `the claim or the files of the new member in slot ${slot} were deleted: restart before it gets a vote`;
+  const reason = `the claim or the files of the new member in slot ${slot} were deleted: its pod is restarted before it gets a vote`;
   return {
     proposal: {
       latch: { kind: "Restart", reason, slot, uid },

@@ -46,7 +46,7 @@ const progressing = {
     meaning:
       "The store begins with the backup in `spec.restoreFrom`. The pod in slot 0 restores it before its replica starts.",
     action:
-      "If it lasts: `kubectl logs example-0 -c restore`. When the restore fails, `Degraded` has `PodCrashLoop` and the reason. Correct `spec.restoreFrom`: the operator then restarts the pod. To begin with an empty store instead, remove `spec.restoreFrom`, and delete the volume claim of slot 0 if the restore had begun to write.",
+      "If it lasts: `kubectl logs example-0 -c restore`. When the restore fails, the message of `Progressing` says why. Correct `spec.restoreFrom`: the operator then restarts the pod. To begin with an empty store instead, remove `spec.restoreFrom`, and delete the volume claim of slot 0 if the restore had begun to write.",
   },
   Recovering: {
     meaning:
@@ -65,9 +65,10 @@ const progressing = {
   },
   ScalingIn: { meaning: "The members in the highest slots are losing their votes." },
   CatchingUp: {
-    meaning: "New members are receiving the data, or connecting to the voters.",
+    meaning:
+      "New members are receiving the data, or connecting to the voters. A new member whose claim or files were deleted is restarted first.",
     action:
-      "If it lasts: check that the newcomer's pod runs and that its disk is fast enough. If the message names missing connections, see [RstoreMembersDisconnected](../runbooks/replicas.md#rstoremembersdisconnected).",
+      "If it lasts: check that the newcomer's pod runs and that its disk is fast enough. If it may not write to its data directory, give the directory back to the replica's user. If the message names missing connections, see [RstoreMembersDisconnected](../runbooks/replicas.md#rstoremembersdisconnected).",
   },
   ChangingMembers: {
     meaning: "A change of the configuration is being proposed or committed.",
@@ -336,7 +337,7 @@ const degraded = {
   },
   ScaleInWaits: {
     meaning:
-      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim or a data directory that was deleted. A larger store waits if it would remove intact members and keep no intact majority.",
+      "The store can't shrink yet, because too few of the members that would stay are alive, or have connections to each other. A scale-in to one or two also waits while one of them runs on a claim or a data directory that was deleted, or may not write to its data directory. A larger store waits if it would remove intact members and keep no intact majority.",
     action:
       "Wait until they are back or replaced, or raise `spec.replicas` again. A member without its data directory is not replaced by itself: [replace it](../guide/running.md#replace-a-member).",
   },

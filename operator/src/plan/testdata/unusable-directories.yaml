@@ -319,7 +319,7 @@ conditions:
   Progressing: "True ScalingIn: scale in to 4 replicas: remove e (slot 4)"
   Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
 ---
-title: "a scale-in to two waits while a new member that would stay runs on a deleted claim"
+title: "a scale-in to two waits while a new member on a deleted claim is restarted"
 given:
   spec: { replicas: 2 }
   configuration: { voters: a c, learners: b, leader: a }
@@ -327,10 +327,10 @@ given:
   slots: [ { says: member a }, { says: member b, claim: deleting }, { says: member c } ]
 steps:
   - "setBudget 2 of 0 2 # evictions must leave 2 of the voters in slots 0, 2"
-  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
-  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
+  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
 conditions:
-  Progressing: "True CatchingUp: the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  Progressing: "True CatchingUp: the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
   Degraded: "True ScaleInWaits: the scale-in to 2 replicas waits until these members have new volumes: b (slot 1)"
 ---
 title: "a new member that has lost its files is restarted before it gets a vote"
@@ -342,10 +342,10 @@ given:
   slots: [ { says: member a }, { says: lost-directory b } ]
 steps:
   - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
-  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
-  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
+  - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
 conditions:
-  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; the claim or the files of the new member in slot 1 were deleted: restart before it gets a vote"
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
   Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
 ---
 title: "a new member on a deleted claim is restarted while another one catches up"
@@ -356,10 +356,10 @@ given:
   budget: { minAvailable: 1, voters: [ 0 ] }
   slots: [ { says: member a }, { says: member b }, { says: member c, claim: deleting } ]
 steps:
-  - "latch Restart slot 2 pod-2 @10 # the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
-  - "restartSlot 2 pod-2 delete # the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
+  - "latch Restart slot 2 pod-2 @10 # the claim or the files of the new member in slot 2 were deleted: its pod is restarted before it gets a vote"
+  - "restartSlot 2 pod-2 delete # the claim or the files of the new member in slot 2 were deleted: its pod is restarted before it gets a vote"
 conditions:
-  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; the claim or the files of the new member in slot 2 were deleted: restart before it gets a vote"
+  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; the claim or the files of the new member in slot 2 were deleted: its pod is restarted before it gets a vote"
 ---
 title: "a new member gets no vote while it may not write to its data directory"
 given:
@@ -373,3 +373,25 @@ steps:
 conditions:
   Progressing: "True ScalingOut: scale out from 1 to 2 replicas; new members get no vote until they may write to their data directories: slot 1"
   Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "a scale-in to two waits while a new member that would stay may not write to its data directory"
+given:
+  spec: { replicas: 2 }
+  configuration: { voters: a c, learners: b }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
+  slots: [ { says: member a }, { says: denied-directory b }, { says: member c } ]
+steps:
+  - "setBudget 3 of 0 2 # no voter may be evicted for now"
+conditions:
+  Progressing: "True CatchingUp: new members get no vote until they may write to their data directories: slot 1"
+  Degraded: "True ScaleInWaits: the scale-in to 2 replicas waits until these members may write to their data directories: b (slot 1); a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "a scale-in to one waits while the voter that would stay may not write to its data directory"
+given:
+  spec: { replicas: 1 }
+  configuration: { voters: a b c }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
+  slots: [ { says: denied-directory a }, { says: member b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True ScaleInWaits: the scale-in to 1 replica waits until these members may write to their data directories: a (slot 0); a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
