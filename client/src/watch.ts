@@ -36,7 +36,7 @@ type Groups = AsyncGenerator<WatchChanges, void, undefined>;
 
 /** The changes of some keys. It can be read by one loop. See {@link Keyspace.watch}. */
 export class Watch implements AsyncIterable<WatchEvent> {
-  /** @internal For a watch that continues the work of another one. Set it before the watch starts. */
+  /** @internal Whether the watch waits, instead of failing, if the replicas are at their limit when it starts. */
   waitsForPlace = false;
   readonly #calls: Calls;
   readonly #scope: KeyScope;

@@ -73,7 +73,7 @@ test("during the recovery of the disk the replica is alive, and reports why it i
 test("a blank replica names the data of a member that was moved into its data directory", async () => {
   const any = "127.0.0.1:0";
   const settings = { clientListen: any, peerListen: any, metricsListen: any, reserveBytes: 0 };
-  // The first two are no such data: a reset has set one aside, and the other is a file.
+  // Only `nested` is reported. A reset has left `aside`, and `file` is not a folder.
   const [aside, file, nested] = ["removed-00000000000000a1", "notes", "rstore-new"];
   await writeFile(join(path, file), "");
   for (const name of [aside, nested]) {

@@ -187,7 +187,8 @@ async function openDirectory(
     logFlushed: (entries) => metrics.runtime.logFlushEntries.observe(entries),
   });
   const directory = config.join === "" ? opened : await withNewIdIfBlank(opened);
-  const blankProblem = await nestedDirectoryProblem(config.dataDir);
+  const isBlank = directory.identity.clusterId === undefined;
+  const blankProblem = isBlank ? await nestedDirectoryProblem(config.dataDir) : undefined;
   return { directory, waitsForFiles: () => machine.isWaiting(), blankProblem };
 }
 
