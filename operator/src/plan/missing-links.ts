@@ -32,7 +32,7 @@ export function liveUnder(view: View, leader: MemberId): ReadonlySet<MemberId> {
 /** Whether one of the two members reports that it has no connection to the other. */
 function isCut(view: View, a: MemberId, b: MemberId): boolean {
   const lacks = (from: MemberId, to: MemberId): boolean => {
-    const report = view.slot(view.slotOf(from) ?? -1)?.report;
+    const report = view.slotHolding(from)?.report;
     return report?.kind === "member" && report.disconnectedVoters?.includes(to) === true;
   };
   return lacks(a, b) || lacks(b, a);
@@ -87,7 +87,7 @@ export function findMissingLinks(view: View): Outcome {
 function isSteady(view: View, id: MemberId): boolean {
   const { status, now } = view.input;
   const recorded = status.members?.find((member) => member.id === id);
-  const slot = view.slot(view.slotOf(id) ?? -1);
+  const slot = view.slotHolding(id);
   if (recorded?.health !== "Healthy" || slot === undefined) return false;
   const changedAt = Math.max(
     millisecondsFromTimestamp(recorded.since) ?? now,

@@ -72,7 +72,7 @@ function isDiskLost({ report, claim, node }: Slot): boolean {
 
 function lostVotersOf(view: View, lost: readonly Slot[]): readonly MemberId[] | undefined {
   const isLost = (id: MemberId): boolean => {
-    const slot = view.slot(view.slotOf(id) ?? -1);
+    const slot = view.slotHolding(id);
     if (slot === undefined) return false;
     const reported = reportedId(slot);
     return reported === undefined ? slot.claim?.isUnbound === true || lost.includes(slot) : reported !== id;

@@ -165,7 +165,7 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
  * meanwhile: that would leave a store of five or more with a bare majority.
  */
 function isBeingReplaced(view: View, id: MemberId): boolean {
-  const slot = view.slot(view.slotOf(id) ?? -1);
+  const slot = view.slotHolding(id);
   if (slot === undefined || view.live.has(id) || slot.index >= view.input.spec.replicas) return false;
   const reported = reportedId(slot);
   if (reported !== undefined) return reported !== id || slot.replica?.deleting === true;
@@ -181,7 +181,7 @@ function isBeingReplaced(view: View, id: MemberId): boolean {
  */
 function canSpare(view: View, id: MemberId): boolean {
   const voters = view.voters.map((voter) => voter.id);
-  const isReady = (one: MemberId): boolean => view.slot(view.slotOf(one) ?? -1)?.replica?.ready === true;
+  const isReady = (one: MemberId): boolean => view.slotHolding(one)?.replica?.ready === true;
   return canLose(voters, isReady(id) ? new Set([...view.live].filter(isReady)) : view.live, id);
 }
 

@@ -8,7 +8,6 @@ import {
   slotsWithoutVoter,
 } from "./membership.ts";
 import { allMissingLinks, describeNoSuccessor } from "./missing-links.ts";
-import type { Slot } from "./observation.ts";
 import { type Outcome, progress, trouble } from "./outcome.ts";
 import { hasMajorityOfSize } from "./quorum-guard.ts";
 import { counted, isDataGoing, survivesRestart, type View } from "./view.ts";
@@ -62,17 +61,13 @@ function needsRepairsFirst(
 
 /** Whether the member is alive, but would not come back after a restart. */
 function isFragile(view: View, id: MemberId): boolean {
-  const slot = slotOfMember(view, id);
+  const slot = view.slotHolding(id);
   return view.live.has(id) && slot !== undefined && !survivesRestart(slot);
 }
 
 function describeRepair(view: View, fragile: readonly MemberId[]): string {
-  const withoutVolume = fragile.filter((id) => isDataGoing(slotOfMember(view, id)!));
+  const withoutVolume = fragile.filter((id) => isDataGoing(view.slotHolding(id)!));
   return withoutVolume.length > 0
     ? `these members have new volumes: ${describeMembers(view, withoutVolume)}`
     : `these members may write to their data directories: ${describeMembers(view, fragile)}`;
-}
-
-function slotOfMember(view: View, id: MemberId): Slot | undefined {
-  return view.slot(view.slotOf(id) ?? -1);
 }

@@ -67,7 +67,7 @@ function promote(goal: Goal, slots: readonly number[]): Outcome {
 function planUnfitNewcomers(view: View, ids: readonly MemberId[]): Outcome | undefined {
   // If no voter has a lasting copy, the promotion goes on: a newcomer's copy may be the last one that can be saved.
   if (!hasLastingCopy(view)) return undefined;
-  const slots = ids.flatMap((id) => view.slot(view.slotOf(id) ?? -1) ?? []);
+  const slots = ids.flatMap((id) => view.slotHolding(id) ?? []);
   const going = slots.find(isDataGoing);
   if (going !== undefined) return restartNewcomer(going);
   const denied = slots.filter(hasDeniedDirectory).map(({ index }) => index);

@@ -131,7 +131,7 @@ function planLeftovers(view: View, reached: number): Growth {
 function keepPossibleVoters(view: View, growth: Growth): Growth {
   const claims = (view.input.status.change?.voters ?? [])
     .filter((id) => !isConfigured(view, id))
-    .flatMap((id) => view.slot(view.slotOf(id) ?? -1) ?? [])
+    .flatMap((id) => view.slotHolding(id) ?? [])
     .filter((slot) => isMadeClaim(growth.record, slot))
     .flatMap(({ claim }) => claim?.uid ?? []);
   if (growth.record === undefined || claims.length === 0) return growth;

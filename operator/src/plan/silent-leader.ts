@@ -19,7 +19,7 @@ export function planWithSilentLeader(view: View): Outcome {
   const { input, configuration } = view;
   const always: readonly Step[] = [...(planKnownProcesses(view).steps ?? []), ...planBudget(view)];
   const leader = configuration?.members.find(({ id }) => id === configuration.leader);
-  const report = view.slot(view.slotOf(leader?.id ?? "") ?? -1)?.report;
+  const report = view.slotHolding(leader?.id ?? "")?.report;
   const since = report?.kind === "silent" ? report.since : input.now;
   if (input.now - since < SILENT_GRACE_SECONDS * 1_000) return { steps: always };
   const roll = planRollingChange({ view, wanted: planGrowth(view).wanted });

@@ -41,7 +41,7 @@ function slotCount(goal: Goal): number {
 /** Slots of configured members that have a claim or a process. */
 function memberSlots(view: View): readonly number[] {
   const members = view.configuration?.members ?? [];
-  return members.flatMap(({ id }) => view.slot(view.slotOf(id) ?? -1)?.index ?? []);
+  return members.flatMap(({ id }) => view.slotHolding(id)?.index ?? []);
 }
 
 /** Without a known configuration, keeps the processes that there were and adds none. */

@@ -12,7 +12,7 @@ export function findSharedNode(view: View): readonly Finding[] {
   if (voters.length <= 2) return [];
   const slotsByNode = new Map<string, number[]>();
   for (const { id } of voters) {
-    const slot = view.slot(view.slotOf(id) ?? -1);
+    const slot = view.slotHolding(id);
     if (slot?.nodeName === undefined) continue;
     slotsByNode.set(
       slot.nodeName,

@@ -27,6 +27,6 @@ export function findStalledDisks(view: View): readonly Finding[] {
 }
 
 function isDiskStalled(view: View, id: MemberId): boolean {
-  const report = view.slot(view.slotOf(id) ?? -1)?.report;
+  const report = view.slotHolding(id)?.report;
   return report?.kind === "member" && report.memberId === id && report.isDiskStalled === true;
 }

@@ -19,6 +19,8 @@ export interface View {
   slot(index: number): Slot | undefined;
   /** The slot of the member's disk, now or when it was last seen. */
   slotOf(id: MemberId): number | undefined;
+  /** What is observed in the slot that `slotOf` returns. */
+  slotHolding(id: MemberId): Slot | undefined;
   voterAt(slot: number): ConfiguredMember | undefined;
 }
 
@@ -34,6 +36,7 @@ export function viewFromInput(input: PlanInput): View {
   const namedAt = new Map((configuration?.members ?? []).map(({ id, slot }) => [id, slot]));
   const slotOf = (id: MemberId): number | undefined =>
     reportedAt.get(id) ?? rememberedAt.get(id) ?? namedAt.get(id);
+  const slotHolding = (id: MemberId): Slot | undefined => slots.get(slotOf(id) ?? -1);
 
   const members = configuration?.members ?? [];
   const voters = members.filter(({ kind }) => kind === "voter");
@@ -44,7 +47,7 @@ export function viewFromInput(input: PlanInput): View {
     if (!voterBySlot.has(at) || reportedAt.get(voter.id) === at) voterBySlot.set(at, voter);
   }
   const isLive = (member: ConfiguredMember): boolean =>
-    member.active && member.caughtUp && isServed(member.id, slots.get(slotOf(member.id) ?? -1));
+    member.active && member.caughtUp && isServed(member.id, slotHolding(member.id));
   return {
     input,
     configuration,
@@ -55,6 +58,7 @@ export function viewFromInput(input: PlanInput): View {
     unslotted: voters.filter((voter) => voterBySlot.get(slotOf(voter.id) ?? -1) !== voter),
     slot: (index) => slots.get(index),
     slotOf,
+    slotHolding,
     voterAt: (index) => voterBySlot.get(index),
   };
 }
@@ -179,7 +183,7 @@ export function survivesRestart(slot: Slot): boolean {
  */
 export function hasLastingCopy(view: View): boolean {
   return view.voters.some(({ id }) => {
-    const slot = view.slot(view.slotOf(id) ?? -1);
+    const slot = view.slotHolding(id);
     return view.live.has(id) && slot !== undefined && !isDataGoing(slot);
   });
 }

@@ -143,7 +143,7 @@ function notObservedVerdict(view: View): Verdict {
 }
 
 function isSeenDown(view: View, id: string): boolean {
-  const slot = view.slot(view.slotOf(id) ?? -1);
+  const slot = view.slotHolding(id);
   if (slot === undefined) return false;
   const { replica, report, node } = slot;
   if (node.state === "gone" || node.state === "out-of-service") return true;
@@ -222,10 +222,7 @@ function degradation(view: View, findings: readonly Finding[], available: Verdic
 /** Also names sidecars and readiness gates that are the cause, because the replica's log shows no problem then. */
 function describeUnready(view: View, unready: View["voters"]): string {
   const namesOf = (voters: View["voters"]): string => voters.map(({ name }) => name).join(", ");
-  const byObstacle = Map.groupBy(
-    unready,
-    ({ id }) => view.slot(view.slotOf(id) ?? -1)?.replica?.readinessObstacle,
-  );
+  const byObstacle = Map.groupBy(unready, ({ id }) => view.slotHolding(id)?.replica?.readinessObstacle);
   const causes = [...byObstacle].flatMap(([obstacle, voters]) =>
     obstacle === undefined
       ? []
@@ -235,6 +232,6 @@ function describeUnready(view: View, unready: View["voters"]): string {
 }
 
 function isReady(view: View, id: string): boolean {
-  const slot = view.slot(view.slotOf(id) ?? -1);
+  const slot = view.slotHolding(id);
   return slot?.replica?.ready === true && (slot.report.kind === "silent" || reportedId(slot) === id);
 }

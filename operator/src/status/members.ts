@@ -23,7 +23,7 @@ export function memberStatuses(view: View): readonly MemberStatus[] {
 
 /** Without a majority's answer it is not known who leads. */
 function unconfirmed(view: View, member: MemberStatus): MemberStatus {
-  const slot = view.slot(view.slotOf(member.id) ?? -1);
+  const slot = view.slotHolding(member.id);
   const isSilent = slot === undefined || slot.report.kind === "silent";
   const health = isLost(slot, member.id) ? "Lost" : isSilent ? "Unreachable" : "Unknown";
   const role = member.role === "Leader" ? "Follower" : member.role;
@@ -71,7 +71,7 @@ function roleOf(view: View, { id, kind }: ConfiguredMember): MemberRole {
 }
 
 function healthOf(view: View, member: ConfiguredMember): MemberHealth {
-  if (isLost(view.slot(view.slotOf(member.id) ?? -1), member.id)) return "Lost";
+  if (isLost(view.slotHolding(member.id), member.id)) return "Lost";
   if (view.live.has(member.id)) return "Healthy";
   // Only the leader could say whether it hears of the member.
   if (!member.active) return view.configuration?.isLeaderSilent === true ? "Unknown" : "Unreachable";

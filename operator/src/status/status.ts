@@ -60,7 +60,7 @@ function rollingSinceOf(
     input.template.wanted === input.template.current &&
     input.slots.every(({ replica }) => replica === undefined || !isDue(input, replica)) &&
     voters.length > 0 &&
-    voters.every(({ id }) => view.slot(view.slotOf(id) ?? -1)?.replica?.ready === true);
+    voters.every(({ id }) => view.slotHolding(id)?.replica?.ready === true);
   return isWhole ? undefined : current.rollingSince;
 }
 
