@@ -11,7 +11,8 @@ LABEL org.opencontainers.image.title="rstore operator" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
 
-COPY operator/dist/*.js operator/dist/package.json /app/
+COPY operator/dist/*.js operator/dist/package.json operator/dist/LICENSE /app/
+COPY operator/dist/licenses /app/licenses/
 
 ENV NODE_ENV=production
 USER 65532:0

@@ -11,13 +11,16 @@ LABEL org.opencontainers.image.title="rstore replica" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
 
-COPY replica/dist/*.js replica/dist/package.json /app/
+COPY replica/dist/*.js replica/dist/package.json replica/dist/LICENSE /app/
+COPY replica/dist/licenses client/dist/licenses /app/licenses/
 # The native module must be the one for the image's platform. The default is the one for the machine that compiled.
 ARG LMDB=replica/dist/lmdb.node
 COPY ${LMDB} /app/lmdb.node
 # `kubectl exec POD -- rstore status`
 COPY client/dist/*.js /app/cli/
 COPY client/bin/rstore-in-image.js /usr/local/bin/rstore
+# These two files are not compiled, so their permissions depend on the umask of the checkout.
+RUN chmod 0755 /app/lmdb.node /usr/local/bin/rstore
 
 # Commits of the log, commits of the store and a snapshot's copy can each hold a thread.
 ENV NODE_ENV=production UV_THREADPOOL_SIZE=8 RSTORE_LOG_FORMAT=json RSTORE_DATA_DIR=/var/lib/rstore

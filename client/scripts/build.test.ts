@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -38,7 +38,8 @@ describe("the built package", { timeout: 120_000 }, () => {
     fake = await new FakeReplica().start();
     project = mkdtempSync(join(tmpdir(), "rstore-built-"));
     const built = join(project, "built");
-    await exec(process.execPath, [join(import.meta.dirname, "build.ts"), "--out", built, "client"]);
+    const command = [process.execPath, join(import.meta.dirname, "build.ts"), "--out", built, "client"];
+    await exec("sh", ["-c", 'umask 077 && exec "$@"', "sh", ...command]);
     writeFileSync(join(project, "package.json"), '{ "type": "module" }');
     const { stdout } = await run("npm", "pack", "--silent", built);
     await run("npm", "install", "--offline", join(project, stdout.trim()));
@@ -99,6 +100,19 @@ describe("the built package", { timeout: 120_000 }, () => {
       await expect(rstore("local", "up")).rejects.toThrow(/run the command in a clone of the repository/);
     });
   });
+
+  it("is readable by all users, although it was built with the umask 077", () => {
+    const paths = globSync("built/**", { cwd: project });
+    expect(paths).toContain("built/main.js");
+    expect(paths.filter((path) => (statSync(join(project, path)).mode & 0o004) === 0)).toEqual([]);
+  });
+
+  it.each(["LICENSE", "licenses/commander@*/LICENSE", "licenses/@bufbuild/protobuf@*/NOTICE"])(
+    "contains %s",
+    (pattern) => {
+      expect(globSync(pattern, { cwd: join(project, "node_modules/@rstore/client") })).toHaveLength(1);
+    },
+  );
 
   it("its errors are recognized by a program that loads it by import and by require", async () => {
     const text = `

@@ -12,6 +12,7 @@ import { type BuildOptions, build } from "esbuild";
 import { browserOptions, clientOptions, programOptions, repositoryRoot } from "./bundle-options.ts";
 import { consoleInside } from "./console-inside.ts";
 import { lmdbBeside } from "./lmdb-beside.ts";
+import { writeLicenses } from "./write-licenses.ts";
 import { commonJsFolder, writeModuleType, writePackage } from "./write-package.ts";
 
 /** For `import`. Bundlers need plain imports of Node's modules: they don't follow the banner's require(). */
@@ -67,6 +68,9 @@ const targets: Readonly<Record<string, Target>> = {
   operator: { options: { entryPoints: { main: "operator/src/main.ts" } }, after: writeModuleType },
 };
 
+// An image keeps the permissions of these files, and a pod runs as another user and group.
+process.umask(0o022);
+
 for (const name of asked.length > 0 ? asked : Object.keys(targets)) {
   const target = targets[name];
   if (target === undefined)
@@ -74,9 +78,16 @@ for (const name of asked.length > 0 ? asked : Object.keys(targets)) {
   const outdir = folderOf(name);
   // Chunks of an earlier build have other names and would be published too.
   if (values.out === undefined) rmSync(outdir, { recursive: true, force: true });
-  await build({ ...programOptions, ...target.options, outdir });
-  for (const { folder, options } of target.also ?? []) {
-    await build({ ...programOptions, ...options, outdir: join(outdir, folder) });
+  const inputs: string[] = [];
+  for (const { folder, options } of [{ folder: "", options: target.options }, ...(target.also ?? [])]) {
+    const built = await build({
+      ...programOptions,
+      ...options,
+      outdir: join(outdir, folder),
+      metafile: true,
+    });
+    inputs.push(...Object.values(built.metafile.outputs).flatMap((output) => Object.keys(output.inputs)));
   }
+  writeLicenses(repositoryRoot, inputs, outdir);
   target.after?.(outdir);
 }

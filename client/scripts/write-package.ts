@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { copyFileSync, cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 
@@ -29,7 +29,6 @@ export function writePackage(folder: string): void {
     peerDependencies: { [api]: "^1.9.0" },
     peerDependenciesMeta: { [api]: { optional: true } },
   });
-  copyFileSync(join(packageRoot, "../LICENSE"), join(folder, "LICENSE"));
   writeFileSync(join(folder, "rstore.js"), '#!/usr/bin/env node\nimport "./main.js";\n', { mode: 0o755 });
 }
 
