@@ -3,9 +3,10 @@ import type { ForwardedCall } from "@rstore/replica/internal/transport/forward-c
 import type { Frame } from "@rstore/replica/internal/transport/frame-codec";
 import type { PeerHello, PeerRefusal } from "@rstore/replica/internal/transport/types";
 import type { PeerMessage } from "./carry-message.ts";
+import { closedError } from "./closed-error.ts";
 import { countLost } from "./count-lost.ts";
 import type { NetworkParts } from "./network-parts.ts";
-import { closedError, type SimChannel } from "./sim-channel.ts";
+import type { SimChannel } from "./sim-channel.ts";
 
 /** The mean additional delay of a duplicate or of a reordered message. */
 const LATE_MEAN_US = 20_000;

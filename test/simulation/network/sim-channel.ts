@@ -8,6 +8,7 @@ import type {
 import { PeerError } from "@rstore/replica/internal/transport/peer-error";
 import { isSameMessage, type PeerMessage, packMessage } from "./carry-message.ts";
 import { ChannelWeather } from "./channel-weather.ts";
+import { closedError } from "./closed-error.ts";
 import type { NetworkParts } from "./network-parts.ts";
 import type { AnyMethod, Body, Carried, Parcel } from "./parcel.ts";
 import type { SimConnection } from "./sim-connection.ts";
@@ -224,8 +225,4 @@ export class SimChannel implements AcceptedChannel<unknown> {
       },
     };
   }
-}
-
-export function closedError(): PeerError {
-  return new PeerError("unreachable", "the connection was closed");
 }

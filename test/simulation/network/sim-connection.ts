@@ -6,9 +6,10 @@ import type {
   DialledConnection,
   PeerMethod,
 } from "@rstore/replica/internal/transport/network.types";
+import { closedError } from "./closed-error.ts";
 import type { NetworkParts } from "./network-parts.ts";
 import type { AnyMethod, Body, CallBegun, Carried, Parcel } from "./parcel.ts";
-import { closedError, SimChannel } from "./sim-channel.ts";
+import { SimChannel } from "./sim-channel.ts";
 import type { SimSocket } from "./sim-socket.ts";
 import type { Wire } from "./wire.ts";
 
