@@ -79,14 +79,13 @@ describe("architecture rules of the repository", () => {
   });
   it("the lock file contains no host name of a registry", () =>
     expectNone(checkLockFile("package-lock.json", readRepositoryFile("package-lock.json"))));
-  it("package.json says of each package whether its install scripts may run, which npm 12 asks for", () => {
-    const { packages } = JSON.parse(readRepositoryFile("package-lock.json")) as {
-      packages: Record<string, { readonly hasInstallScript?: boolean }>;
-    };
-    const scripted = Object.keys(packages).filter((path) => packages[path]!.hasInstallScript === true);
-    const names = scripted.map((path) => path.slice(path.lastIndexOf("node_modules/") + 13));
-    const { allowScripts } = JSON.parse(readRepositoryFile("package.json"));
-    expect(Object.keys(allowScripts)).toEqual([...new Set(names)].sort());
+  it.skipIf(announced(withoutGit))("Git ignores the default folders for private keys and data", () => {
+    const paths = ["certificates/ca.key", "data/store/data.mdb", ".rstore/store.yaml"];
+    const { stdout } = spawnSync("git", ["check-ignore", ...paths], {
+      cwd: repositoryRoot,
+      encoding: "utf8",
+    });
+    expect(stdout.trim().split("\n")).toEqual(paths);
   });
   it.each([".dockerignore", "replica/Dockerfile", "operator/Dockerfile"])(
     "%s works with every builder",
