@@ -44,7 +44,7 @@ export function addBackupCommands(program: Command, io: CliIo): void {
     .argument("[names...]", "names from `rstore backup list PLACE`")
     .option(
       "--keep <duration>",
-      "keep what a restore to any time within this duration needs",
+      "keep what a restore to any time within this duration needs, such as 30d; m is minutes",
       longDurationMsFrom,
     )
     .option("--dry-run", "only tell what would be deleted")
@@ -78,7 +78,7 @@ function addCreate(backup: Command, io: CliIo): void {
     .addOption(
       durationOption(
         "--keep <duration>",
-        "with --follow: delete what no restore to a time within this duration needs",
+        "with --follow: delete what no restore to a time within this duration needs, such as 30d; m is minutes",
       ),
     )
     .option(
@@ -228,20 +228,36 @@ function addressFrom(text: string): NonNullable<CreateFlags["statusListen"]> {
   return { host, port: Number(port) };
 }
 
+/** The time of day and its zone. Other names of zones, such as CST, have several meanings. */
+const CLOCK = /\d\d?:\d\d[\d:.]* *(?:[AP]M *)?(?:(?:UTC|GMT)? ?[+-]\d\d:?\d\d|Z|UTC|GMT)(?= |$)/i;
+
+const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+
+function timeFrom(given: string): number {
+  const text = given
+    // ISO 8601 allows a comma before the fraction. `date -Ins` writes one, and the API server of Kubernetes accepts it.
+    .replace(/(?<=:\d\d),(?=\d)/, ".")
+    // It also allows an offset without minutes, which PostgreSQL writes.
+    .replace(/:[\d.]+ ?[+-]\d\d$/, "$&:00")
+    // Go writes the name of the zone after its offset.
+    .replace(/(?<=[+-]\d{4}) [A-Z]+$/, "");
+  const timeMs = Date.parse(text);
+  if (Number.isNaN(timeMs) || !CLOCK.test(text) || !isClearDate(text.replace(CLOCK, "").trim())) {
+    throw new InvalidArgumentError("Give a time with its zone, such as 2026-05-04T10:00:00Z.");
+  }
+  return timeMs;
+}
+
 /**
  * Date.parse takes 30 February for 2 March, and 04.05.2026 for 5 April. So a date has to exist, and to begin with its
  * year or to name its month.
  */
-function timeFrom(text: string): number {
-  // ISO 8601 allows a comma before the fraction. `date -Ins` writes one, and the API server of Kubernetes accepts it.
-  const timeMs = Date.parse(text.replace(/(?<=:\d\d),(?=\d)/, "."));
-  const [date, year, month, day] = /^(\d{4})-(\d\d)-(\d\d)(?!\d)/.exec(text) ?? [];
-  const isClear =
-    date === undefined ? /[a-z]{3}/i.test(text) : dayExists(Number(year), Number(month), Number(day));
-  if (Number.isNaN(timeMs) || !isClear || !/(Z|[+-]\d\d:?\d\d)$/i.test(text)) {
-    throw new InvalidArgumentError("Give a time with its zone, such as 2026-05-04T10:00:00Z.");
-  }
-  return timeMs;
+function isClearDate(date: string): boolean {
+  const iso = /^(?:[a-z]{3} )?(\d{4})-(\d\d)-(\d\d)T?$/i.exec(date);
+  if (iso !== null) return dayExists(Number(iso[1]), Number(iso[2]), Number(iso[3]));
+  const month = MONTHS.findIndex((name) => date.toLowerCase().includes(name)) + 1;
+  const [, day, year] = /^\D*(\d\d?)\D+(\d{4})$/.exec(date) ?? [];
+  return month > 0 && dayExists(Number(year), month, Number(day));
 }
 
 function dayExists(year: number, month: number, day: number): boolean {

@@ -68,7 +68,13 @@ test.each([
   ["2026-02-30T10:00:00Z", "Date.parse takes it for 2 March"],
   ["04.05.2026 10:00+02:00", "Date.parse takes it for 5 April"],
   ["05/04/2026 10:00Z", "day and month can be mistaken"],
+  ["04.05.2026 10:00 GMT+0200", "the name of a zone is no month"],
+  ["Mon 04/05/2026 10:00Z", "the name of a day is no month"],
+  ["31 Apr 2026 10:00 +0000", "Date.parse takes it for 1 May"],
   ["2026-05-04T10:00:00", "the zone is missing"],
+  ["04-May-2026", "the year is no zone"],
+  ["2026-05-04", "the day is no zone"],
+  ["Mon May  4 18:00:00 CST 2026", "several zones have this name"],
 ])("a restore to %s is refused: %s", async (time) => {
   const run = await runCli(["restore", tmpdir(), "--time", time]);
   expect(run).toMatchObject({ code: 2, stderr: expect.stringContaining("Give a time with its zone") });
@@ -79,6 +85,15 @@ test.each([
   "2026-05-04T12:00:00,000000000+02:00",
   "2026-05-04 12:00:00.0+0200",
   "Mon, 04 May 2026 10:00:00 +0000",
+  "2026-05-04 12:00:00.000307+02",
+  "2026-05-04T07:00:00-03",
+  "2026-05-04 10:00:00 UTC",
+  "2026-05-04 18:00:00 +0800 CST",
+  "Mon 2026-05-04 10:00:00 UTC",
+  "Mon May  4 10:00:00 UTC 2026",
+  "Mon May 04 2026 12:00:00 GMT+0200",
+  "May 4, 2026 1:00 PM +0300",
+  "Sun, 03 May 2026 23:00:00 -1100",
 ])("a restore understands the time %s", async (time) => {
   const { folder, target } = emptyTarget();
   await writeBackup(target, {
