@@ -12,3 +12,7 @@ test("the time for which backups are kept needs a unit", () => {
   expect(longDurationMsFrom("30d")).toBe(2_592_000_000);
   for (const text of ["30", "0d", "300ms", "1.5d"]) expect(() => longDurationMsFrom(text)).toThrow("30d");
 });
+
+test("the error for a duration in months says that m means minutes", () => {
+  expect(() => longDurationMsFrom("6M")).toThrow("m (minutes)");
+});

@@ -37,7 +37,9 @@ export function durationMsFrom(text: string): number {
 /** Parses `30d`, `12h` or `10m`. The unit is needed: a wrong guess would delete backups. */
 export function longDurationMsFrom(text: string): number {
   if (!/^\d+[smhd]$/.test(text) || Number.parseInt(text, 10) === 0) {
-    throw new InvalidArgumentError("Give a duration, such as 30d, 12h or 10m.");
+    throw new InvalidArgumentError(
+      "Give a whole number with d (days), h (hours), m (minutes) or s (seconds), such as 30d for a month.",
+    );
   }
   return durationMsFrom(text);
 }
