@@ -34,19 +34,28 @@ async function* readBackup({ afterRevision }: ReadBackupRequest) {
   yield create(ReadBackupResponseSchema, { part: { case: "end", value: {} } });
 }
 
-test("the jobs in the crontab of the guide write backups, and print nothing for cron to mail", async () => {
+describe("the jobs in the crontab of the guide", () => {
   const guide = readFileSync(new URL("../../../../docs/guide/backup.md", import.meta.url), "utf8");
-  const launcher = fileURLToPath(new URL("../../../bin/rstore.js", import.meta.url));
-  const folder = mkdtempSync(join(tmpdir(), "rstore-cron-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const env = { ...process.env, RSTORE_ENDPOINTS: (await replica({ readBackup })).url };
-  for (const [, job] of guide.matchAll(/^(?:[\d*/]+ +){5}(rstore .*)$/gm)) {
-    const script = `rstore() { '${process.execPath}' '${launcher}' "$@"; }\n${job!.replaceAll("/backups", ".")}`;
-    const output = await promisify(execFile)("sh", ["-c", script], { cwd: folder, env });
-    expect(output).toEqual({ stdout: "", stderr: "" });
-  }
-  expect(readdirSync(folder)).toHaveLength(2);
-}, 60_000);
+  const jobs = [...guide.matchAll(/^(?:[\d*/]+ +){5}(rstore .*)$/gm)].map(([, job]) => job!);
+
+  test("write backups, and print nothing for cron to mail", async () => {
+    const launcher = fileURLToPath(new URL("../../../bin/rstore.js", import.meta.url));
+    const folder = mkdtempSync(join(tmpdir(), "rstore-cron-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const env = { ...process.env, RSTORE_ENDPOINTS: (await replica({ readBackup })).url };
+    for (const job of jobs) {
+      const script = `rstore() { '${process.execPath}' '${launcher}' "$@"; }\n${job.replaceAll("/backups", ".")}`;
+      const output = await promisify(execFile)("sh", ["-c", script], { cwd: folder, env });
+      expect(output).toEqual({ stdout: "", stderr: "" });
+    }
+    expect(readdirSync(folder)).toHaveLength(2);
+  }, 60_000);
+
+  test("delete outdated backups although a new one fails, as on a full disk", async () => {
+    const script = ['rstore() { echo "$2" >&2; [ "$2" != create ]; }', ...jobs, "true"].join("\n");
+    expect((await promisify(execFile)("sh", ["-c", script])).stderr).toContain("delete");
+  });
+});
 
 test("after a change of the encryption key, the next backup is a full copy", async () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-keys-"));
