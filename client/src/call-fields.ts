@@ -54,7 +54,7 @@ export function storeField(value: unknown): void {
 export function jsonField(value: unknown): string {
   let text: string | undefined;
   try {
-    text = JSON.stringify(value);
+    text = JSON.stringify(value, refuseLostContents);
   } catch (error) {
     // The value contains a bigint or a cycle.
     if (!(error instanceof TypeError)) throw error;
@@ -62,6 +62,18 @@ export function jsonField(value: unknown): string {
   }
   if (text !== undefined) return text;
   throw invalidField("value", "can't be converted to JSON: use null for an empty value");
+}
+
+/** The tags of containers that `JSON.stringify` writes as `{}`, whatever they contain. */
+const opaqueTags = /^(Promise|Map|Set|ArrayBuffer|Blob)$|Iterator|Generator$/;
+
+function refuseLostContents(name: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || !(Symbol.toStringTag in value)) return value;
+  const tag = String(value[Symbol.toStringTag]);
+  if (!opaqueTags.test(tag)) return value;
+  const place = name === "" ? "" : ` at ${JSON.stringify(name)}`;
+  const advice = tag === "Promise" ? "await it" : "convert it to an array or a plain object";
+  throw invalidField("value", `can't be converted to JSON: the ${tag}${place} would become {}, so ${advice}`);
 }
 
 /** A short description of the invalid value. */

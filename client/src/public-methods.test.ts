@@ -34,6 +34,9 @@ const rows: readonly Row[] = [
   ["Keyspace.prefix", "no prefix", "prefix", (c) => c.prefix(any(undefined))],
   ["Keyspace.put", "null as a lease", "lease", (c) => c.put("a", "1", { lease: any(null) })],
   ["Keyspace.putJson", "a bigint", "value", (c) => c.putJson("a", { revision: 1n })],
+  ["Keyspace.putJson", "a promise", "value", (c) => c.putJson("a", Promise.resolve(1))],
+  ["Keyspace.putJson", "a Set in a field", "value", (c) => c.putJson("a", { tags: new Set([1]) })],
+  ["Keyspace.putJson", "an iterator", "value", (c) => c.putJson("a", new Map([[1, 2]]).values())],
   ["Keyspace.get", "no key", "key", (c) => c.get(any(undefined))],
   ["Keyspace.getText", "an empty key", "key", (c) => c.getText("")],
   ["Keyspace.getJson", "null as a key", "key", (c) => c.getJson(any(null))],
@@ -57,6 +60,7 @@ const rows: readonly Row[] = [
   ["Transaction.list", "a limit", "the options of tx.list", (c) => c.transact((tx) => tx.list("a", any({ limit: 1 })))],
   ["Transaction.put", "a lease as options", "the options of tx.put", (c) => c.transact((tx) => tx.put("a", "1", any(7n)))],
   ["Transaction.putJson", "a bigint", "value", (c) => c.transact((tx) => tx.putJson("a", 1n))],
+  ["Transaction.putJson", "a Map", "value", (c) => c.transact((tx) => tx.putJson("a", new Map([[1, 2]])))],
   ["Transaction.delete", "no key", "key", (c) => c.transact((tx) => tx.delete(any(undefined)))],
   ["withLock", "no client", "store", () => withLock(any(undefined), "a", task)],
   ["withLock", "an empty name", "name", (c) => withLock(c, "", task)],
@@ -116,6 +120,12 @@ test.each(rows)("%s refuses %s, and changes nothing", async (_method, _mistake, 
   const error = await failure((async () => call(client))());
   expect(error).toMatchObject({ reason: "invalid-argument", facts: { subject: field } });
   expect((await client.get("app/a")).header.revision).toBe(revision);
+});
+
+test("putJson takes an empty object, and a Set that has toJSON", async () => {
+  const client = clientOf([await replica()]);
+  await client.putJson("a", [{}, Object.assign(new Set([1]), { toJSON: () => [1] })]);
+  expect(await client.getText("a")).toBe("[{},[1]]");
 });
 
 test("rangePages takes null as no limit", async () => {
