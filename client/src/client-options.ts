@@ -1,3 +1,4 @@
+import { textFrom } from "./bytes.ts";
 import { countField, flagField, invalidField, nameOf, taskField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
 import { normalUrl } from "./normal-url.ts";
@@ -98,6 +99,22 @@ export function urlField(value: unknown, field: string): string {
   const url = typeof value === "string" ? normalUrl(value) : "";
   if (url === "") throw invalidField(field, `has "${value}", which is not an http or https URL`);
   return url;
+}
+
+const pemBegin = /^\uFEFF?-----BEGIN [A-Z0-9 ]+-----\s*$/m;
+
+/** Node.js ignores an authority that is not PEM. Each connection would then fail as if the replica had a wrong certificate. */
+export function checkTls({ endpoints, tls }: ClientOptions): void {
+  // A client with a plain endpoint can work without these options.
+  if (!tls || endpointUrls(endpoints).some((url) => url.startsWith("http:"))) return;
+  for (const name of ["ca", "cert", "key"] as const) {
+    const value = tls[name];
+    const text = ArrayBuffer.isView(value) ? textFrom(value) : value;
+    if (typeof text !== "string" || text === "" || pemBegin.test(text)) continue;
+    const problem =
+      'must be the contents of a PEM file, but has no line "-----BEGIN …-----": don\'t give a path, base64, UTF-16, indented lines or escaped line feeds';
+    throw invalidField(`tls.${name}`, problem);
+  }
 }
 
 export function tracingField(value: ClientTracing | undefined): ClientTracing | undefined {

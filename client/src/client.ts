@@ -1,5 +1,5 @@
 import { timeoutField } from "./call-options.ts";
-import { type ClientOptions, checkIsObject } from "./client-options.ts";
+import { type ClientOptions, checkIsObject, checkTls } from "./client-options.ts";
 import { connectWith } from "./connection.ts";
 import { StoreClient } from "./store-client.ts";
 
@@ -11,6 +11,7 @@ import { StoreClient } from "./store-client.ts";
 export class Client extends StoreClient {
   constructor(options: ClientOptions) {
     checkIsObject(options);
+    checkTls(options);
     const { connectTimeoutMs, tls } = options;
     super(
       options,

@@ -95,6 +95,25 @@ describe("a client over TLS", () => {
     expect([lookup.mock.lastCall?.[0], accepted.servername]).toEqual(["store.example.", "store.example"]);
   });
 
+  test.each<[string, (pem: string) => string | Uint8Array]>([
+    ["a path", () => authority.caFile],
+    ["base64", (pem) => btoa(pem)],
+    ["escaped line feeds", (pem) => pem.replaceAll("\n", "\\n")],
+    ["UTF-16", (pem) => Buffer.from(pem, "utf16le")],
+  ])("refuses %s in place of PEM, and names the option", (_name, convert) => {
+    for (const name of ["ca", "cert", "key"]) {
+      const tls = { [name]: convert(authority.cert) };
+      expect(() => clientOf(["https://127.0.0.1:1"], { tls })).toThrow(`tls.${name} must be the contents`);
+      expect(() => clientOf(["http://127.0.0.1:1"], { tls })).not.toThrow();
+    }
+  });
+
+  test("takes PEM with a byte-order mark and CRLF, and ignores an empty option", async () => {
+    const url = await tlsReplica(await authority.issue("server"));
+    const tls = { ca: `\uFEFF${authority.cert.replaceAll("\n", "\r\n")}`, cert: "" };
+    await expect(clientOf([url], { tls }).put("a", "1")).resolves.toMatchObject({ revision: 2n });
+  });
+
   test("says that a replica does not speak TLS", async () => {
     const { url } = await replica();
     const client = clientOf([url.replace("http:", "https:")], { timeoutMs: 300 });
