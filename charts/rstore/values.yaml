@@ -76,6 +76,11 @@ tolerations:
 podAnnotations: {}
 podLabels: {}
 
+# For the pod of `helm test`, such as a label that a policy requires, or one that keeps a service mesh from adding a sidecar.
+test:
+  podAnnotations: {}
+  podLabels: {}
+
 # Dashboards for Grafana, rules and PodMonitors for the Prometheus operator. What needs its resources is left out
 # where the cluster does not have them.
 monitoring:

@@ -1,7 +1,7 @@
 import { copyFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments, visit } from "yaml";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { chartFolder, helm, renderChart } from "./chart.ts";
 
@@ -61,14 +61,17 @@ describe("the rendered chart", () => {
   it.each([
     [{}, "10s"],
     [{ interval: "5s" }, "5s"],
+    [{ interval: null }, "10s"],
+    [{ scrapeTimeout: null }, undefined],
     [{ interval: "1m", scrapeTimeout: "50s" }, "50s"],
     [{ interval: "1m", scrapeTimeout: "1m500ms" }, "1m"],
   ])("gives no PodMonitor a timeout above its interval: %j", async (podMonitors, scrapeTimeout) => {
     const objects = await render("one", { monitoring: { enabled: true, podMonitors } });
     for (const name of ["rstore-replicas", "rstore-operator"]) {
-      expect(named(objects, "PodMonitor", name).spec).toMatchObject({
-        podMetricsEndpoints: [{ scrapeTimeout }],
-      });
+      const endpoints = named(objects, "PodMonitor", name).spec!.podMetricsEndpoints as {
+        scrapeTimeout?: string;
+      }[];
+      expect(endpoints.map((endpoint) => endpoint.scrapeTimeout)).toEqual([scrapeTimeout]);
     }
   });
 
@@ -83,6 +86,64 @@ describe("the rendered chart", () => {
     const { resources, ...ofThePod } = values;
     expect(spec).toMatchObject(ofThePod);
     expect(spec!.containers![0]).toMatchObject({ resources });
+  });
+
+  it("gives the pod of the test its own labels and annotations, and the operator's affinity to nodes only", async () => {
+    const terms = [{ matchExpressions: [{ key: "kubernetes.io/arch", operator: "In", values: ["amd64"] }] }];
+    const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } };
+    const test = { podLabels: { team: "blue" }, podAnnotations: { "linkerd.io/inject": "disabled" } };
+    const objects = await render("one", { test, affinity: { nodeAffinity, podAntiAffinity: {} } });
+    const { metadata, spec } = named(objects, "Pod", "rstore-test");
+    expect(metadata).toMatchObject({
+      labels: test.podLabels,
+      annotations: { "helm.sh/hook": "test", ...test.podAnnotations },
+    });
+    expect(spec!.affinity).toEqual({ nodeAffinity });
+  });
+
+  it.each([
+    ["0.2.0+0c82d346be13", "rstore-0.2.0_0c82d346be13"],
+    [`0.2.0-${"a".repeat(49)}+1`, `rstore-0.2.0-${"a".repeat(49)}`],
+  ])("has valid labels if Flux appends a revision to its version: %s", async (version, label) => {
+    const folder = scratchDirectory("package");
+    await helm("package", chartFolder, "--version", version, "--destination", folder);
+    const text = await helm("template", join(folder, `rstore-${version}.tgz`));
+    expect(new Set(text.match(/(?<=helm\.sh\/chart: ).*/g))).toEqual(new Set([label]));
+  });
+
+  it.each([[[]], [["1234"]]])("quotes names that look like numbers, watching %j", async (watchNamespaces) => {
+    const name = "1234";
+    const monitoring = { enabled: true, podMonitors: { userSecret: name }, dashboards: { label: name } };
+    const values = { watchNamespaces, serviceAccount: { name }, monitoring };
+    const text = await renderChart({ name, namespace: name, values });
+    const types = new Set<string>();
+    for (const document of parseAllDocuments(text)) {
+      visit(document, {
+        Scalar(_, { source, value }) {
+          if (source === name) types.add(typeof value);
+        },
+      });
+    }
+    expect([...types]).toEqual(["string"]);
+  });
+
+  it("takes null for an empty list or map, as a key without entries in a file of values", async () => {
+    const values = {
+      watchNamespaces: null,
+      imagePullSecrets: null,
+      affinity: null,
+      podLabels: null,
+      podAnnotations: null,
+      test: null,
+      monitoring: { enabled: true, labels: null, rules: { labels: null, disabled: null } },
+    };
+    expect(await render("one", values)).toEqual(await render("one", { monitoring: { enabled: true } }));
+  });
+
+  it("names the required values that are null", async () => {
+    const values = { image: null, logLevel: null, leaderElection: { leaseSeconds: null } };
+    const refusal = await render("one", values).catch(String);
+    for (const name of ["image", "logLevel", "leaseSeconds"]) expect(refusal).toContain(name);
   });
 
   it("accepts tags with a digest for both images", async () => {

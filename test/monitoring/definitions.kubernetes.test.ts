@@ -18,7 +18,7 @@ const everything = {
   monitoring: {
     enabled: true,
     labels: { release: "prometheus" },
-    podMonitors: { interval: "1m30s", scrapeTimeout: "500ms" },
+    podMonitors: { interval: "1m30s", scrapeTimeout: "500ms", userSecret: "rstore-metrics" },
     rules: {
       runbookUrl: "https://example.org/books",
       labels: { team: "blue" },

@@ -25,6 +25,8 @@ const relabeling = object({
   action: { type: "string", enum: ["replace", "keep", "drop"], default: "replace" },
 });
 
+const secretKey = object({ name: text, key: text }, "key");
+
 const podMonitor = object(
   {
     jobLabel: text,
@@ -39,6 +41,7 @@ const podMonitor = object(
         interval: duration,
         scrapeTimeout: duration,
         honorLabels: flag,
+        basicAuth: object({ username: secretKey, password: secretKey }),
         relabelings: { type: "array", items: relabeling },
         tlsConfig: object({ insecureSkipVerify: flag }),
       }),

@@ -9,14 +9,15 @@
 
 {{- define "rstore.selectorLabels" -}}
 app.kubernetes.io/name: rstore-operator
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* Flux appends "+" and a revision to the version of a chart. A label can't have that character. */}}
 {{- define "rstore.labels" -}}
 {{ include "rstore.selectorLabels" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
 {{- define "rstore.serviceAccountName" -}}

@@ -2,7 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ include "rstore.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "rstore.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
@@ -26,7 +26,7 @@ spec:
       {{- $defaultContainer := dict "kubectl.kubernetes.io/default-container" "operator" }}
       annotations: {{- toYaml (mergeOverwrite $defaultContainer (.Values.podAnnotations | default dict)) | nindent 8 }}
     spec:
-      serviceAccountName: {{ include "rstore.serviceAccountName" . }}
+      serviceAccountName: {{ include "rstore.serviceAccountName" . | quote }}
       automountServiceAccountToken: true
       terminationGracePeriodSeconds: 30
       {{- with .Values.imagePullSecrets }}

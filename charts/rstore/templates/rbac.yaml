@@ -10,7 +10,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
-  namespace: {{ . }}
+  namespace: {{ . | quote }}
   labels: {{- $labels | nindent 4 }}
 rules: {{- include "rstore.rules" $root | nindent 2 }}
 ---
@@ -18,7 +18,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
-  namespace: {{ . }}
+  namespace: {{ . | quote }}
   labels: {{- $labels | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -26,8 +26,8 @@ roleRef:
   name: {{ $name }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
-    namespace: {{ $root.Release.Namespace }}
+    name: {{ $account | quote }}
+    namespace: {{ $root.Release.Namespace | quote }}
 ---
 {{- end }}
 {{- else }}
@@ -49,8 +49,8 @@ roleRef:
   name: {{ $clusterName }}
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ $account | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 ---
 {{- end }}
 {{- if .Values.rbac.readNodes }}
@@ -81,15 +81,15 @@ roleRef:
   name: {{ $clusterName }}:nodes
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ $account | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 ---
 {{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}-lease
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
 rules:
   - apiGroups: [coordination.k8s.io]
@@ -104,7 +104,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}-lease
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -112,6 +112,6 @@ roleRef:
   name: {{ $name }}-lease
 subjects:
   - kind: ServiceAccount
-    name: {{ $account }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ $account | quote }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}

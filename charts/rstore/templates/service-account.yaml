@@ -2,8 +2,8 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "rstore.serviceAccountName" . }}
-  namespace: {{ .Release.Namespace }}
+  name: {{ include "rstore.serviceAccountName" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "rstore.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
   annotations: {{- toYaml . | nindent 4 }}

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "rstore.fullname" . }}
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "rstore.labels" . | nindent 4 }}
 spec:
   selector: {{- include "rstore.selectorLabels" . | nindent 4 }}

@@ -6,10 +6,10 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "rstore.fullname" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
-  namespace: {{ $dashboards.namespace | default $.Release.Namespace }}
+  namespace: {{ $dashboards.namespace | default $.Release.Namespace | quote }}
   labels:
     {{- include "rstore.labels" $ | nindent 4 }}
-    {{ $dashboards.label }}: {{ $dashboards.labelValue | quote }}
+    {{ required "monitoring.dashboards.label is needed" $dashboards.label | quote }}: {{ $dashboards.labelValue | quote }}
   {{- with $dashboards.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}

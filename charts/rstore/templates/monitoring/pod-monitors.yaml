@@ -3,13 +3,16 @@
 {{- $name := include "rstore.fullname" $ }}
 {{- /* The Prometheus operator ignores a PodMonitor whose timeout is longer than its interval. */}}
 {{- $now := now }}
-{{- $isLonger := (dateModify .podMonitors.scrapeTimeout $now).After (dateModify .podMonitors.interval $now) }}
-{{- $timeout := ternary .podMonitors.interval .podMonitors.scrapeTimeout $isLonger }}
+{{- $interval := .podMonitors.interval }}
+{{- $timeout := .podMonitors.scrapeTimeout }}
+{{- if and $interval $timeout }}
+{{- $timeout = ternary $interval $timeout ((dateModify $timeout $now).After (dateModify $interval $now)) }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}-replicas
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rstore.labels" $ | nindent 4 }}
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -29,8 +32,12 @@ spec:
   podMetricsEndpoints:
     - port: metrics
       path: /metrics
-      interval: {{ .podMonitors.interval }}
-      scrapeTimeout: {{ $timeout }}
+      {{- with $interval }}
+      interval: {{ . }}
+      {{- end }}
+      {{- with $timeout }}
+      scrapeTimeout: {{ . }}
+      {{- end }}
       relabelings:
         - sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: store
@@ -44,15 +51,15 @@ spec:
         insecureSkipVerify: true
       {{- with .podMonitors.userSecret }}
       basicAuth:
-        username: { name: {{ . }}, key: username }
-        password: { name: {{ . }}, key: password }
+        username: { name: {{ . | quote }}, key: username }
+        password: { name: {{ . | quote }}, key: password }
       {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}-operator
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rstore.labels" $ | nindent 4 }}
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -60,14 +67,18 @@ spec:
   # The job is "rstore-operator".
   jobLabel: app.kubernetes.io/name
   namespaceSelector:
-    matchNames: [{{ $.Release.Namespace }}]
+    matchNames: [{{ $.Release.Namespace | quote }}]
   selector:
     matchLabels: {{- include "rstore.selectorLabels" $ | nindent 6 }}
   podMetricsEndpoints:
     - port: metrics
       path: /metrics
-      interval: {{ .podMonitors.interval }}
-      scrapeTimeout: {{ $timeout }}
+      {{- with $interval }}
+      interval: {{ . }}
+      {{- end }}
+      {{- with $timeout }}
+      scrapeTimeout: {{ . }}
+      {{- end }}
       # What it says about a store has the namespace of that store.
       honorLabels: true
 {{- end }}

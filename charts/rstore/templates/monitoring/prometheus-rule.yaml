@@ -6,7 +6,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "rstore.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "rstore.labels" $ | nindent 4 }}
     {{- with .labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -19,7 +19,7 @@ spec:
         {{- if not (has (.alert | default "") $monitoring.rules.disabled) }}
         {{- $rule := . }}
         {{- if .alert }}
-        {{- $labels := merge (dict) $rule.labels $monitoring.rules.labels }}
+        {{- $labels := merge (dict) $rule.labels ($monitoring.rules.labels | default dict) }}
         {{- $annotations := $rule.annotations }}
         {{- with $base }}
         {{- $annotations = merge (dict "runbook_url" (printf "%s/%s" . ($annotations.runbook | trimPrefix "docs/runbooks/"))) $annotations }}

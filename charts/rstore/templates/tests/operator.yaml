@@ -2,11 +2,14 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: {{ include "rstore.fullname" . }}-test
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "rstore.labels" . | nindent 4 | replace "name: rstore-operator" "name: rstore-test" }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "rstore.labels" . | nindent 4 | replace "name: rstore-operator" "name: rstore-test" }}
+    {{- with (.Values.test).podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    {{- with (.Values.test).podAnnotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
   restartPolicy: Never
   automountServiceAccountToken: false
@@ -51,6 +54,11 @@ spec:
           drop: [ALL]
   {{- with .Values.nodeSelector }}
   nodeSelector: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- /* The operator's anti-affinity could keep this pod off every node. */}}
+  {{- with (.Values.affinity).nodeAffinity }}
+  affinity:
+    nodeAffinity: {{- toYaml . | nindent 6 }}
   {{- end }}
   {{- with .Values.tolerations }}
   tolerations: {{- toYaml . | nindent 4 }}
