@@ -325,6 +325,7 @@ export const folders: readonly Folder[] = [
       "operator/src/kube",
       "operator/src/member",
       "operator/src/platform",
+      "proto/src/program",
       "proto/src/words",
       "proto/src/words/shortened.ts",
     ],

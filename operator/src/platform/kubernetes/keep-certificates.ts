@@ -1,3 +1,4 @@
+import { decodePem } from "@rstore/proto/program/pem-files";
 import { AuthorityError, adoptAuthority, isAdopted, partsOf } from "../../certificates/given-authority.ts";
 import { type Certified, nextMemberCertificate } from "../../certificates/next-certificate.ts";
 import {
@@ -115,7 +116,7 @@ export async function readGivenSecret(
   const { namespace } = store;
   const found = await client.read<V1Secret>({ apiVersion: "v1", kind: "Secret", namespace, name });
   if (found === undefined) return `there is no Secret ${name}`;
-  const content = contentOf(found);
+  const content = contentOf(found, decodePem);
   const missing = (["cert", "key"] as const).filter((part) => content[part] === "");
   return missing.length === 0
     ? content
@@ -166,8 +167,8 @@ export async function keep(
 }
 
 /** Missing parts are empty. */
-function contentOf(secret: V1Secret | undefined): Certified {
-  const text = (key: string) => Buffer.from(secret?.data?.[key] ?? "", "base64").toString();
+function contentOf(secret: V1Secret | undefined, decode = (bytes: Buffer) => bytes): Certified {
+  const text = (key: string) => decode(Buffer.from(secret?.data?.[key] ?? "", "base64")).toString();
   return { ca: text(secretKeys.authority), cert: text(secretKeys.cert), key: text(secretKeys.key) };
 }
 

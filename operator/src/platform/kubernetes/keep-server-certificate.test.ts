@@ -43,7 +43,7 @@ const certificate = () => new X509Certificate(issued().cert);
 
 const authority = () => (client.objects.get(published) as V1ConfigMap | undefined)?.data?.["ca.crt"];
 
-const given = (data: Record<string, string>): V1Secret => ({
+const given = (data: Record<string, string | Buffer>): V1Secret => ({
   apiVersion: "v1",
   kind: "Secret",
   metadata: { name: "mine", namespace: "shop" },
@@ -197,4 +197,32 @@ it("leaves a ConfigMap of others alone", async () => {
   await client.create({ apiVersion: "v1", kind: "ConfigMap", metadata: foreign });
   await expect(keep()).rejects.toThrow("does not belong to this store");
   expect(authority()).toBeUndefined();
+});
+
+it.each([
+  ["shop", "demo.shop"],
+  ["1234", "demo.1234.svc"],
+  ["0x1f", "demo.0x1f.svc"],
+])("clients of a store in namespace %s get a valid URL with the host %s", async (namespace, host) => {
+  const store = storeFrom({
+    apiVersion: "rstore.dev/v1alpha1",
+    kind: "ReplicatedStore",
+    metadata: { ...metadata, namespace },
+    spec: {},
+  });
+  await keepServerCertificate({ client, store, nowMs: startMs, assertMayAct: () => {} });
+  const { data } = client.objects.get(`ConfigMap ${namespace}/rstore-ca.demo.${namespace}`) as V1ConfigMap;
+  expect(new URL(data!.endpoints!).hostname).toBe(host);
+});
+
+it.each([
+  ["in UTF-16", (pem: string) => Buffer.from(`\uFEFF${pem}`, "utf16le")],
+  ["indented", (pem: string) => pem.replace(/^/gm, "    ")],
+  ["on one line", (pem: string) => JSON.stringify(pem)],
+])("reads a Secret whose files are %s, as replicas do, and publishes plain PEM", async (_, saved) => {
+  const root = await createAuthority("company", validity);
+  const { cert, key } = await issueCertificate(root, { name: "demo", hosts: allHosts, ...validity });
+  await client.create(given({ "tls.crt": saved(cert), "tls.key": saved(key), "ca.crt": saved(root.cert) }));
+  await keep({ secretName: "mine" });
+  expect(authority()).toBe(root.cert);
 });

@@ -4,7 +4,7 @@ import { nextServerCertificate } from "../../certificates/next-certificate.ts";
 import { issueServer } from "../../certificates/store-certificates.ts";
 import { isKubeError } from "../../kube/kube-error.ts";
 import { type KeepParts, keep, keepAuthority, readGivenSecret } from "./keep-certificates.ts";
-import { memberUrls, names, serverHosts } from "./names.ts";
+import { memberUrls, names, serverHosts, serviceHost } from "./names.ts";
 import { publishAuthority } from "./publish-authority.ts";
 
 /** The Secret that the spec names can't be used. */
@@ -47,7 +47,7 @@ async function givenAuthority(parts: KeepParts, name: string): Promise<string | 
     const given = await readGivenSecret(parts, name);
     if (typeof given === "string") throw new ServerCertificateError(given);
     const { store, nowMs } = parts;
-    const host = `${store.name}.${store.namespace}`;
+    const host = serviceHost(store);
     const replicaHosts = Array.from(
       { length: store.spec.replicas },
       (_, slot) => new URL(memberUrls(store, slot).clientUrl).hostname,

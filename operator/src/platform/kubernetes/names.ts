@@ -134,6 +134,12 @@ export function serverHosts({ name, namespace }: Pick<Store, "name" | "namespace
   return [name, ...full, "localhost", "127.0.0.1"];
 }
 
+/** The host at which clients with TLS call the store. A URL takes a host that ends in a number for an IPv4 address. */
+export function serviceHost({ name, namespace }: Pick<Store, "name" | "namespace">): string {
+  const host = `${name}.${namespace}`;
+  return URL.canParse(`https://${host}`) ? host : `${host}.svc`;
+}
+
 /** URLs with DNS names, since the address of a pod changes when it is replaced. */
 export function memberUrls({ name, namespace, clientTls }: Placed, slot: number | string) {
   const host = `${typeof slot === "number" ? `${name}-${slot}` : slot}.${name}-peers.${namespace}.svc`;

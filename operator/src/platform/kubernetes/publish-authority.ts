@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { V1ConfigMap } from "../../kube/objects.ts";
 import { NameTakenError } from "../step-outdated-error.ts";
 import { type KeepParts, secretKeys } from "./keep-certificates.ts";
-import { names, objectLabels, ownerReference, ports } from "./names.ts";
+import { names, objectLabels, ownerReference, ports, serviceHost } from "./names.ts";
 import { hasOwner, obstacleFrom } from "./ownership.ts";
 import { assertMayTakeOver } from "./take-over.ts";
 
@@ -21,7 +21,7 @@ export async function publishAuthority(
   if (obstacle !== undefined) throw new NameTakenError(obstacle.message);
   const data = {
     [secretKeys.authority]: authority,
-    endpoints: `https://${store.name}.${store.namespace}:${ports.client}`,
+    endpoints: `https://${serviceHost(store)}:${ports.client}`,
   };
   // An owner must be in the same namespace.
   const mayBeOwned = namespace === store.namespace;
