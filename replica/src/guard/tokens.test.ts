@@ -15,3 +15,10 @@ it("a token from an issuer whose clock is ahead is refused with a hint at the cl
   const rules = { issuer: () => issuer } as unknown as AccessState;
   await expect(new Tokens().verify(token, rules)).rejects.toThrow("it is not valid yet: compare the clocks");
 });
+
+it("a token that is still in base64 is refused for its form, and not as an ended login", async () => {
+  await expect(new Tokens().verify(btoa("e30.e30.c2ln"), {} as AccessState)).rejects.toMatchObject({
+    message: expect.stringContaining("it is not a JSON Web Token"),
+    reason: "unauthenticated",
+  });
+});

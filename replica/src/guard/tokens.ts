@@ -74,6 +74,9 @@ export class Tokens {
       return await this.#verifyForeign(token, issuer);
     } catch (thrown) {
       if (thrown instanceof ReplicaError) throw thrown;
+      if (thrown instanceof errors.JWTInvalid) {
+        throw tokenRefused("it is not a JSON Web Token; check that it is complete, and not encoded again");
+      }
       if (thrown instanceof errors.JOSEError) throw loginEnded();
       throw thrown;
     }
