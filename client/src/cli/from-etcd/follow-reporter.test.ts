@@ -18,7 +18,7 @@ function linesFor(states: readonly Partial<Follower>[], intervalMs = 11_000): st
   return lines;
 }
 
-const caughtUp = "etcd is at revision 5; rstore is 0 behind; 0 changes copied";
+const caughtUp = "following etcd, which is at revision 5; rstore is 0 behind; 0 changes copied";
 
 test("there is no report at the start, when the follower knows only the revision of the copy", () => {
   expect(linesFor([{}], 0)).toEqual([]);
@@ -31,4 +31,8 @@ test("the report says once that a quiet etcd answers again", () => {
 
 test("the report says once that rstore has caught up with a quiet etcd", () => {
   expect(linesFor([{ behind: 2n }, {}, {}])).toEqual([expect.stringContaining("2 behind"), caughtUp]);
+});
+
+test("the report says that the import follows, for a terminal that has attached after the first messages", () => {
+  expect(linesFor([{}])).toEqual([expect.stringContaining("following etcd")]);
 });

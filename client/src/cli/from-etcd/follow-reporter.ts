@@ -17,7 +17,7 @@ export function followReporter(follower: Follower, print: (text: string) => void
     reported = { atMs: nowMs, revision: newest, isCaughtUp };
     print(
       problem === undefined
-        ? `etcd is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
+        ? `following etcd, which is at revision ${newest}; rstore is ${behind} behind; ${numberText(changes)} ${plural(changes, "change")} copied`
         : `the import can't follow etcd: ${problem}. Trying again`,
     );
   };
