@@ -38,6 +38,7 @@ const changed: { readonly [key: string]: Json } = {
   tolerations: [{ key: "dedicated", operator: "Equal", value: "store", effect: "NoSchedule" }],
   podAnnotations: { "example.com/note": "x" },
   podLabels: { "example.com/team": "blue" },
+  test: { podAnnotations: { "example.org/note": "test" }, podLabels: { team: "test" } },
   monitoring: {
     enabled: true,
     labels: { release: "prometheus" },
