@@ -123,7 +123,12 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
     if (flags.learner === true) {
       context.progress(`adding ${newcomer.name} as learner`);
       await changeConfiguration(client, { learners: [newcomer] }, changeOptions(context, flags.wait));
-      await printListAfterChange(context, client);
+      const { members } = await printListAfterChange(context, client);
+      if (members.some(({ id, progress }) => id === newcomer.id && progress?.active === false)) {
+        context.progress(
+          `note: ${newcomer.name} has not answered the leader yet, which is normal at first. If "rstore member list" keeps showing "no contact", check that the members can reach ${newcomer.peerUrl}`,
+        );
+      }
     } else {
       const votersMax = old && votersAfterReplacement(old, newcomer);
       await changeVoters(context, client, list, { add: [newcomer], remove, votersMax }, flags.wait);

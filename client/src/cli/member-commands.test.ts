@@ -539,6 +539,21 @@ test("a change without a response that another client may have undone has an unk
   });
 });
 
+test.each([false, true])("add --learner explains a missing contact (contact: %s)", async (active) => {
+  afterChange(() => {
+    const progress = [{ memberId: 4n, active, state: "probe" }];
+    leader.hooks.cluster!.listMembers = () => ({
+      header: leader.header(),
+      members,
+      committed: true,
+      progress,
+    });
+  });
+  const result = await rstore("member", "add", "--learner", "--peer-url", newcomer.url);
+  expect(result).toMatchObject({ code: 0 });
+  expect(result.stderr.includes("d has not answered the leader yet")).toBe(!active);
+});
+
 test("a confirmed change is reported as such when the members can't be listed afterwards", async () => {
   afterChange(() => {
     leader.hooks.cluster!.listMembers = () => {
