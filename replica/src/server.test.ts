@@ -119,6 +119,26 @@ test("the log names the ports that the system has chosen", async () => {
   ]);
 });
 
+test.each([
+  ["0.0.0.0:0", [{ setting: "--client-advertise", listens: "0.0.0.0:0" }]],
+  ["127.0.0.1:0", []],
+  [undefined, []],
+])("the log warns of a local client URL if --etcd-listen (%s) is not local", async (etcdListen, expected) => {
+  const any = "127.0.0.1:0";
+  const listens = { clientListen: any, etcdListen, peerListen: any, metricsListen: any };
+  const config = loadConfig({ dataDir: path, ...listens, reserveBytes: 0 }, {});
+  const warnings: unknown[] = [];
+  const log = new ReplicaEvents({
+    level: "warn",
+    write: (_, fields) => {
+      if (fields.msgId === "replica.hidden") warnings.push(fields);
+    },
+  });
+  const replica = await startReplica(config, log, () => {});
+  await replica.stop();
+  expect(warnings).toMatchObject(expected);
+});
+
 test("during a reset the replica answers every request, and refuses those that need its data", async () => {
   const [client, peer, metrics] = [await freePort(), await freePort(), await freePort()];
   const [clientListen, peerListen, metricsListen] = [client, peer, metrics].map(

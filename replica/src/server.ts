@@ -256,11 +256,13 @@ async function reportLoopback(config: ReplicaConfig, log: ReplicaEvents): Promis
 
 /** Logs a warning if others can't reach an advertised URL or a port. */
 function reportHidden(config: ReplicaConfig, log: ReplicaEvents): void {
-  const { clientListen, peerListen } = config;
+  const { clientListen, etcdListen, peerListen } = config;
   for (const [setting, url, listens] of [
     ["--client-advertise", config.clientAdvertise, clientListen],
+    ["--client-advertise", config.clientAdvertise, etcdListen],
     ["--peer-advertise", config.peerAdvertise, peerListen],
   ] as const) {
+    if (listens === "") continue;
     const isHidden = unreachableBy(url) !== undefined && unreachableBy(`http://${listens}`) !== "local";
     if (isHidden) log.record("replica.hidden", { setting, url, listens });
   }
