@@ -18,7 +18,7 @@ import {
   writeState,
 } from "./records.ts";
 
-/** The longest key of LMDB in lmdb 3.5.6. */
+/** The longest key of LMDB. */
 const LMDB_KEY_MAX_BYTES = 1978;
 
 const revisions = fc.record({ main: fc.maxSafeNat(), sub: fc.nat(0xffff_ffff) });

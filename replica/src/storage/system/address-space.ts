@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { FatalError } from "../../errors.ts";
 
 /**
- * Throws if a limit of the process leaves no room for a mapping of this size. lmdb-js would end the process with SIGSEGV.
+ * Throws if a limit of the process leaves no room for a mapping of this size. LMDB's error does not name the limit.
  * The first mapping needs room for a second one: otherwise the replica would start, and end at its first snapshot.
  * Only Linux shows the limit.
  */

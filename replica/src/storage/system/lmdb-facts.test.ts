@@ -7,7 +7,7 @@ import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
 import { overwrite } from "../testing/overwrite.ts";
 
 /**
- * Behaviour of lmdb 3.5.6 that storage relies on or works around. docs/adr/0002-lmdb.md explains each fact. If a new
+ * Behaviour of lmdb that storage relies on or works around. docs/adr/0002-lmdb.md explains each fact. If a new
  * version of lmdb fails here, check storage before upgrading.
  */
 
@@ -36,7 +36,7 @@ afterEach(async () => {
   removeFolder(folder);
 });
 
-describe("lmdb 3.5.6", () => {
+describe("lmdb", () => {
   it("accepts keys of 1 to 1,978 bytes", async () => {
     const put = (bytes: number) => () => root.put(Buffer.alloc(bytes, 1), Buffer.from("v"));
     expect(put(0)).toThrow("zero length key");
@@ -148,13 +148,39 @@ describe("lmdb 3.5.6", () => {
     await expect(root.backup(copy, true)).rejects.toThrow();
   });
 
-  it("ends the process with SIGSEGV when it opens a file of another format", () => {
+  it("throws when it opens a file of another format", () => {
     const garbage = join(folder, "garbage.mdb");
     writeFileSync(garbage, Buffer.alloc(20_000, 7));
+    expect(() => open({ path: garbage, noSubdir: true })).toThrow("MDB_INVALID");
+  });
+
+  // The library's message contains the position and the sizes. In 3.5.6 large numbers overflowed its buffer.
+  it("rejects a commit whose write fails beyond 100 MB, and the process goes on", async () => {
+    await root.put(key(1), Buffer.alloc(100_000_000));
+    // Later commits take their small pages from those that these commits free. The failed write then has only large values.
+    for (let i = 0; i < 5; i++) await root.put(key(2), Buffer.alloc(20_000));
     const script = `
       const { open } = await import(${JSON.stringify(import.meta.resolve("lmdb"))});
-      try { open({ path: ${JSON.stringify(garbage)}, noSubdir: true }); } catch {}`;
-    expect(spawnSync(process.execPath, ["--input-type=module", "-e", script]).signal).toBe("SIGSEGV");
+      const settings = { noSubdir: true, encoding: "binary", overlappingSync: false, eventTurnBatching: false };
+      const root = open({ path: ${JSON.stringify(file())}, ...settings });
+      await root
+        .batch(() => { for (let i = 0; i < 30; i++) root.put(i, Buffer.alloc(1_000_000)); })
+        .catch(({ commitError }) => commitError)
+        .catch(({ message }) => console.log(message));
+      await root.close();`;
+    const limited = [
+      "-c",
+      `ulimit -f ${statSync(file()).size / 512} && exec "$@"`,
+      "sh",
+      process.execPath,
+      "--input-type=module",
+      "-e",
+      script,
+    ];
+    expect(spawnSync("sh", limited, { encoding: "utf8" })).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining("File too large"),
+    });
   });
 
   it("reports system errors by their errno", () => {

@@ -17,7 +17,7 @@ export function withLockTableInMemory<T>(file: string, open: () => T, memory = M
   const link = `${file}-lock`;
   rmSync(link, { force: true });
   const folder = linkTable(link, memory);
-  // lmdb-js ends the process with SIGSEGV if it can't create the table, as on a disk without free inodes.
+  // If the table can't be created, as on a disk without free inodes, this error names the file. LMDB's does not.
   if (folder === undefined) writeFileSync(link, "", { mode: 0o600 });
   try {
     return open();

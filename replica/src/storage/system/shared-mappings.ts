@@ -9,8 +9,8 @@ const MAPPING_FAILED = 5386;
 const FREE_MIN_BYTES = 4 * 1024 * 1024;
 
 /**
- * Whether the file system of a locked directory is known to refuse shared mappings. lmdb-js would end the process with
- * SIGSEGV. Node.js has no mmap, so SQLite is asked to map a small file in the same way.
+ * Whether the file system of a locked directory is known to refuse shared mappings. LMDB's error does not name this
+ * cause. Node.js has no mmap, so SQLite is asked to map a small file in the same way.
  */
 export function refusesMappings(directory: string): boolean {
   const { bavail, bsize } = statfsSync(directory);
