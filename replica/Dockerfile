@@ -19,13 +19,17 @@ COPY ${LMDB} /app/lmdb.node
 # `kubectl exec POD -- rstore status`
 COPY client/dist/*.js /app/cli/
 COPY client/bin/rstore-in-image.js /usr/local/bin/rstore
-# These two files are not compiled, so their permissions depend on the umask of the checkout.
-RUN chmod 0755 /app/lmdb.node /usr/local/bin/rstore
+
+# The base image may have another user, no shell, and Node.js in another folder.
+USER 0:0
+RUN ["node", "-e", "if (!fs.existsSync('/usr/local/bin/node')) fs.symlinkSync(process.execPath, '/usr/local/bin/node')"]
+# The permissions of these two files depend on the umask of the checkout.
+RUN ["node", "-e", "for (const file of ['/app/lmdb.node', '/usr/local/bin/rstore']) fs.chmodSync(file, 0o755)"]
+# Of group 0 and open to it: OpenShift runs containers as any user of that group.
+RUN ["node", "-e", "for (const folder of ['/var/lib/rstore', '/var/cache/rstore']) { fs.mkdirSync(folder, { recursive: true }); fs.chmodSync(folder, 0o775); }"]
 
 # Commits of the log, commits of the store and a snapshot's copy can each hold a thread.
 ENV NODE_ENV=production UV_THREADPOOL_SIZE=8 RSTORE_LOG_FORMAT=json RSTORE_DATA_DIR=/var/lib/rstore
-# Of group 0 and open to it: OpenShift runs containers as any user of that group.
-RUN mkdir -p -m 0775 /var/lib/rstore /var/cache/rstore
 USER 65532:0
 # What V8 compiles is kept in the image: a replica's start takes a fifth less processor time. Node.js uses it for this
 # user only, and needs no right to write there.

@@ -13,13 +13,17 @@ export function checkLockFile(path: string, text: string): Violation[] {
 
 const onlyByBuildKit = /^(?:COPY|ADD|RUN) --(?:chmod|mount|link|parents)\b/;
 
-/** The images must also build with Docker's classic builder, which is used without BuildKit. */
+/** The images must also build with Docker's classic builder, which is used without BuildKit, and on any base image. */
 export function checkImageBuild(path: string, text: string): Violation[] {
   const violations: Violation[] = [];
   for (const [at, line] of text.split("\n").entries()) {
     if (/^![^/]*\*.*\//.test(line)) {
       const message =
         "an exception whose folder is a pattern: the classic builder leaves the folder out; name it";
+      violations.push({ file: path, line: at + 1, message });
+    }
+    if (/^RUN [^[-]/.test(line)) {
+      const message = 'needs a shell, which a base image may lack; write RUN ["node", …]';
       violations.push({ file: path, line: at + 1, message });
     }
     if (onlyByBuildKit.test(line)) {
