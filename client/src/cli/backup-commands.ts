@@ -228,8 +228,9 @@ function addressFrom(text: string): NonNullable<CreateFlags["statusListen"]> {
   return { host, port: Number(port) };
 }
 
-/** The time of day and its zone. Other names of zones, such as CST, have several meanings. */
-const CLOCK = /\d\d?:\d\d[\d:.]* *(?:[AP]M *)?(?:(?:UTC|GMT)? ?[+-]\d\d:?\d\d|Z|UTC|GMT)(?= |$)/i;
+/** The time of day and its zone. Git writes the year between them. Other names of zones, such as CST, have several meanings. */
+const CLOCK =
+  /\d\d?:\d\d[\d:.]* *(?:[AP]M *)?(?<year> \d{4} )?(?:(?:UTC|GMT)? ?[+-]\d\d:?\d\d|Z|UTC|GMT)(?= |$)/i;
 
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
@@ -242,7 +243,7 @@ function timeFrom(given: string): number {
     // Go writes the name of the zone after its offset.
     .replace(/(?<=[+-]\d{4}) [A-Z]+$/, "");
   const timeMs = Date.parse(text);
-  if (Number.isNaN(timeMs) || !CLOCK.test(text) || !isClearDate(text.replace(CLOCK, "").trim())) {
+  if (Number.isNaN(timeMs) || !CLOCK.test(text) || !isClearDate(text.replace(CLOCK, "$<year>").trim())) {
     throw new InvalidArgumentError("Give a time with its zone, such as 2026-05-04T10:00:00Z.");
   }
   return timeMs;
@@ -253,11 +254,13 @@ function timeFrom(given: string): number {
  * year or to name its month.
  */
 function isClearDate(date: string): boolean {
-  const iso = /^(?:[a-z]{3} )?(\d{4})-(\d\d)-(\d\d)T?$/i.exec(date);
+  const iso = /^(?:[a-z]{3} )?(\d{4})[-/](\d\d)[-/](\d\d)T?$/i.exec(date);
   if (iso !== null) return dayExists(Number(iso[1]), Number(iso[2]), Number(iso[3]));
   const month = MONTHS.findIndex((name) => date.toLowerCase().includes(name)) + 1;
-  const [, day, year] = /^\D*(\d\d?)\D+(\d{4})$/.exec(date) ?? [];
-  return month > 0 && dayExists(Number(year), month, Number(day));
+  const [day, year, other] = (date.match(/\d+/g) ?? []).sort((a, b) => a.length - b.length);
+  return (
+    month > 0 && year?.length === 4 && other === undefined && dayExists(Number(year), month, Number(day))
+  );
 }
 
 function dayExists(year: number, month: number, day: number): boolean {

@@ -93,6 +93,10 @@ test.each([
   "Mon May  4 10:00:00 UTC 2026",
   "Mon May 04 2026 12:00:00 GMT+0200",
   "May 4, 2026 1:00 PM +0300",
+  "Mon May 4 12:00:00 2026 +0200",
+  "May 4, 2026, 10:00 AM +0000",
+  "2026-May-04 10:00 +0000",
+  "2026/05/04 12:00:00 GMT+0200",
   "Sun, 03 May 2026 23:00:00 -1100",
 ])("a restore understands the time %s", async (time) => {
   const { folder, target } = emptyTarget();
