@@ -36,6 +36,7 @@ it("each bundled library gets a folder with its own licenses, also those of its 
     "node_modules/@scope/a/node_modules/b/package.json": manifest("b", "2.0.0"),
     "node_modules/@scope/a/node_modules/b/index.js": "",
     "node_modules/@scope/a/node_modules/b/LICENSE-MIT": "of b",
+    "node_modules/@scope/a/node_modules/b/UNLICENSE": "also of b",
     "node_modules/unused/LICENSE": "of an unused library",
   });
   expect(written).toEqual({
@@ -45,6 +46,7 @@ it("each bundled library gets a folder with its own licenses, also those of its 
     "licenses/@scope/a@1.0.0/native/COPYRIGHT": "of the native code",
     "licenses/b@2.0.0/package.json": manifest("b", "2.0.0"),
     "licenses/b@2.0.0/LICENSE-MIT": "of b",
+    "licenses/b@2.0.0/UNLICENSE": "also of b",
   });
 });
 

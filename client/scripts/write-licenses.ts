@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 
 const libraryFolder = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/;
 /** Also in subfolders: lmdb keeps the licenses of LMDB and LZ4 beside their sources. */
-const licenseFile = /^(?:licen[cs]e|copying|copyright|notice)[\w-]*(?:\.md|\.txt)?$/i;
+const licenseFile = /^(?:(?:un)?licen[cs]e|copying|copyright|notice)[\w-]*(?:\.md|\.txt)?$/i;
 const leadingComment = /^(?:"use strict";\n)?((?:\/\/.*\n)+|\/\*[\s\S]*?\*\/\n)/;
 
 /**
