@@ -65,7 +65,8 @@ export function jsonField(value: unknown): string {
 }
 
 /** The tags of containers that `JSON.stringify` writes as `{}`, whatever they contain. */
-const opaqueTags = /^(Promise|Map|Set|ArrayBuffer|Blob)$|Iterator|Generator$/;
+const opaqueTags =
+  /^(Promise|Map|Set|ArrayBuffer|DataView|Blob|File|Response|Headers|FormData|URLSearchParams)$|Iterator|Generator$/;
 
 function refuseLostContents(name: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null || !(Symbol.toStringTag in value)) return value;

@@ -108,6 +108,11 @@ describe("a client over TLS", () => {
     }
   });
 
+  test("does not check an authority that is unused, as in 0.1.0", () => {
+    const tls = { ca: authority.caFile, rejectUnauthorized: false };
+    expect(() => clientOf(["https://127.0.0.1:1"], { tls })).not.toThrow();
+  });
+
   test("takes PEM with a byte-order mark and CRLF, and ignores an empty option", async () => {
     const url = await tlsReplica(await authority.issue("server"));
     const tls = { ca: `\uFEFF${authority.cert.replaceAll("\n", "\r\n")}`, cert: "" };
