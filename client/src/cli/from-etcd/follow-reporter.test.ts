@@ -33,6 +33,6 @@ test("the report says once that rstore has caught up with a quiet etcd", () => {
   expect(linesFor([{ behind: 2n }, {}, {}])).toEqual([expect.stringContaining("2 behind"), caughtUp]);
 });
 
-test("the report says that the import follows, for a terminal that has attached after the first messages", () => {
+test("each report says that the import follows etcd, because kubectl may lose the first lines of output", () => {
   expect(linesFor([{}])).toEqual([expect.stringContaining("following etcd")]);
 });

@@ -157,7 +157,7 @@ describe("lmdb", () => {
   // The library's message contains the position and the sizes. In 3.5.6 large numbers overflowed its buffer.
   it("rejects a commit whose write fails beyond 100 MB, and the process goes on", async () => {
     await root.put(key(1), Buffer.alloc(100_000_000));
-    // Later commits take their small pages from those that these commits free. The failed write then has only large values.
+    // These commits leave free pages for the tree, so that the failed write contains only large values.
     for (let i = 0; i < 5; i++) await root.put(key(2), Buffer.alloc(20_000));
     const script = `
       const { open } = await import(${JSON.stringify(import.meta.resolve("lmdb"))});
