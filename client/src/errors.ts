@@ -52,7 +52,7 @@ export const loginSubject = "login";
 export const connectionSubject = "connection";
 /** The subject of an error for which `isConnectionError` holds, if the connection was to a peer port. */
 export const peerPortSubject = "peer-port";
-/** The subject of a configuration-mismatch if another client has replaced or removed the member to be replaced. */
+/** The subject of a configuration-mismatch when a replacement fails because the old member has already left. */
 export const replacedSubject = "replaced";
 
 /** Whether the call failed because a connection was not made, was refused or broke. */

@@ -11,7 +11,7 @@ export function program(): Command {
 
 const root = program();
 
-/** The first word of a command that the command line does not know. Words from a placeholder on are skipped. */
+/** Returns the first subcommand or option that `rstore` does not have. The check ends at a placeholder such as COMMAND. */
 export function unknownWord(words: readonly string[]): string | undefined {
   let current = root;
   let isValue = false;
