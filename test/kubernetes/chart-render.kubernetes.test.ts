@@ -146,6 +146,18 @@ describe("the rendered chart", () => {
     for (const name of ["image", "logLevel", "leaseSeconds"]) expect(refusal).toContain(name);
   });
 
+  it("keeps the leader election if its switch is null, so that two operators never act at once", async () => {
+    const values = { replicas: 2, leaderElection: { enabled: null } };
+    expect(await render("one", values)).toEqual(await render("one", { replicas: 2 }));
+  });
+
+  it("names the sections of monitoring that are null, unless monitoring is off", async () => {
+    const sections = { podMonitors: null, rules: null, dashboards: null };
+    const refusal = await render("one", { monitoring: { enabled: true, ...sections } }).catch(String);
+    for (const name of Object.keys(sections)) expect(refusal).toContain(name);
+    expect(await render("one", { monitoring: sections })).toEqual(await render("one", {}));
+  });
+
   it("accepts tags with a digest for both images", async () => {
     const tag = `0.2.0@sha256:${"0f".repeat(32)}`;
     const objects = await render("one", { image: { tag }, replicaImage: { tag } });

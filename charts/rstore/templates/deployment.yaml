@@ -1,3 +1,5 @@
+{{- /* Only false ends the election: with null, the schema permits several operators. */ -}}
+{{- $elects := ne (toString .Values.leaderElection.enabled) "false" -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -6,7 +8,7 @@ metadata:
   labels: {{- include "rstore.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
-  {{- if .Values.leaderElection.enabled }}
+  {{- if $elects }}
   # The lease keeps two from acting at once; the next one is there before the last one goes.
   strategy:
     rollingUpdate:
@@ -57,7 +59,7 @@ spec:
             {{- with .Values.watchNamespaces }}
             - --namespaces={{ join "," . }}
             {{- end }}
-            {{- if not .Values.leaderElection.enabled }}
+            {{- if not $elects }}
             - --no-leader-elect
             {{- end }}
           env:
