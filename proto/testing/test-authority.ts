@@ -57,6 +57,8 @@ export interface OpensslRequest {
   /** Absent: a new RSA key. */
   readonly key?: string;
   readonly days?: number;
+  /** The hash of the signature, such as `sha1`. Absent: the default of OpenSSL. */
+  readonly digest?: string;
   /** The extensions besides the identifiers of the keys. */
   readonly extensions?: readonly string[];
 }
@@ -67,6 +69,7 @@ export function opensslAuthority({
   issuer,
   key = rsaKey(),
   days = 90,
+  digest,
   extensions = ["basicConstraints=critical,CA:true", "keyUsage=critical,digitalSignature,keyCertSign"],
 }: OpensslRequest): Issued {
   const folder = mkdtempSync(join(tmpdir(), "rstore-openssl-"));
@@ -80,6 +83,7 @@ export function opensslAuthority({
     const signer =
       issuer === undefined ? [] : ["-CA", file("ca.crt", issuer.cert), "-CAkey", file("ca.key", issuer.key)];
     const request = ["-key", file("tls.key", key), "-subj", `/O=Company/CN=${name}`, "-days", `${days}`];
+    if (digest !== undefined) request.push(`-${digest}`);
     const place = ["-config", file("openssl.cnf", config), "-out", join(folder, "tls.crt")];
     execFileSync("openssl", ["req", "-x509", "-new", ...request, ...signer, ...place], { stdio: "pipe" });
     return { cert: readFileSync(join(folder, "tls.crt"), "utf8"), key };
@@ -88,9 +92,8 @@ export function opensslAuthority({
   }
 }
 
-function rsaKey(): string {
+export function rsaKey(modulusLength = 2048): string {
   const privateKeyEncoding = { type: "pkcs1", format: "pem" } as const;
   const publicKeyEncoding = { type: "spki", format: "pem" } as const;
-  return generateKeyPairSync("rsa", { modulusLength: 2048, privateKeyEncoding, publicKeyEncoding })
-    .privateKey;
+  return generateKeyPairSync("rsa", { modulusLength, privateKeyEncoding, publicKeyEncoding }).privateKey;
 }

@@ -294,7 +294,10 @@ export const folders: readonly Folder[] = [
   // The part of the operator that the command line uses. It excludes Kubernetes.
   { name: "operator/src/local.ts", imports: ["operator/src/platform/process"], types: ["operator/src/plan"] },
   { name: "operator/src/kube", imports: ["proto/src/words/shortened.ts"] },
-  { name: "operator/src/certificates", imports: ["proto/src/certificates", "proto/src/words"] },
+  {
+    name: "operator/src/certificates",
+    imports: ["proto/src/certificates", "proto/src/program", "proto/src/words"],
+  },
   { name: "operator/src/api", imports: [] },
   {
     name: "operator/src/plan",

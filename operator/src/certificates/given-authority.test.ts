@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
-import { opensslAuthority } from "@rstore/proto/testing/test-authority";
+import { opensslAuthority, rsaKey } from "@rstore/proto/testing/test-authority";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { adoptAuthority, partsOf } from "./given-authority.ts";
 import type { Certified } from "./next-certificate.ts";
@@ -94,9 +94,12 @@ describe("an authority is refused, with advice, if", () => {
   const wrong: readonly (readonly [string, () => Partial<Certified>, string])[] = [
     ["it is none", () => opensslAuthority({ name: "leaf", issuer: root, extensions: leaf }), "isCA: true"],
     ["it may not sign", () => opensslAuthority({ name: "a", extensions: unable }), "isCA: true"],
-    ["the key is another one", () => ({ key: root.key }), "tls.key does not belong to tls.crt"],
-    ["the key is damaged", () => ({ key: "none" }), "tls.key is no private key"],
-    ["the certificate is damaged", () => ({ cert: "none" }), "tls.crt is no certificate"],
+    ["the key is another one", () => ({ key: root.key }), "does not belong to the first certificate"],
+    ["the key is damaged", () => ({ key: "none" }), "tls.key contains no private key"],
+    ["the certificate is damaged", () => ({ cert: "none" }), "tls.crt contains no certificate"],
+    ["the key is short", () => opensslAuthority({ name: "a", key: rsaKey(1024) }), "too short"],
+    ["the root is cut off", () => ({ ca: root.cert.slice(0, 200) }), "cut off"],
+    ["the root is encoded twice", () => ({ ca: btoa(root.cert) }), "encoded in base64"],
     ["the root is damaged", () => ({ ca: root.cert.replace("MII", "MIJ") }), "ca.crt contains a damaged"],
     [
       "it ends soon",

@@ -1,5 +1,6 @@
-import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createAnchor, pathLengthOf } from "@rstore/proto/certificates/issue";
+import { filesRefusal } from "./given-files.ts";
 import type { Certified } from "./next-certificate.ts";
 import { CLOCKS_DIFFER_MS, isIssuedBy, splitCertificates } from "./store-certificates.ts";
 
@@ -19,11 +20,13 @@ export async function adoptAuthority(
   present: Certified | undefined,
   nowMs: number,
 ): Promise<Certified> {
-  const chain = certificatesIn(given.cert, "tls.crt");
-  const roots = certificatesIn(given.ca, "ca.crt").filter((cert) => isIssuedBy(cert, cert));
+  const unreadable = filesRefusal(given);
+  if (unreadable !== undefined) throw new AuthorityError(unreadable);
+  const chain = certificatesIn(given.cert);
+  const roots = certificatesIn(given.ca).filter((cert) => isIssuedBy(cert, cert));
   const [authority] = chain;
   if (authority === undefined) throw new AuthorityError("tls.crt is no certificate in PEM format");
-  const key = keyFrom(given.key, new X509Certificate(authority));
+  const key = createPrivateKey(given.key).export({ type: "pkcs8", format: "pem" }).toString();
   const endsMs = checkChain(chain, roots, nowMs);
   const [above, trusted] = [chain.join(""), roots.join("")];
   const [anchor = ""] = splitCertificates(present?.cert ?? "");
@@ -72,23 +75,7 @@ function checkChain(chain: readonly string[], roots: readonly string[], nowMs: n
   );
 }
 
-/** In the form in which certificates are signed with it. */
-function keyFrom(pem: string, authority: X509Certificate): string {
-  let key: KeyObject;
-  try {
-    key = createPrivateKey(pem);
-  } catch {
-    throw new AuthorityError("tls.key is no private key in PEM format that is readable without a password");
-  }
-  if (!authority.checkPrivateKey(key)) throw new AuthorityError("tls.key does not belong to tls.crt");
-  return key.export({ type: "pkcs8", format: "pem" }).toString();
-}
-
 /** In the form that Node.js gives them, so that they can be compared. */
-function certificatesIn(pem: string, name: string): readonly string[] {
-  try {
-    return splitCertificates(pem).map((cert) => new X509Certificate(cert).toString());
-  } catch {
-    throw new AuthorityError(`${name} contains a damaged certificate`);
-  }
+function certificatesIn(pem: string): readonly string[] {
+  return splitCertificates(pem).map((cert) => new X509Certificate(cert).toString());
 }

@@ -1,6 +1,6 @@
-import { generateKeyPairSync } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import type { Issued } from "@rstore/proto/certificates/issue";
-import { type OpensslRequest, opensslAuthority } from "@rstore/proto/testing/test-authority";
+import { type OpensslRequest, opensslAuthority, rsaKey } from "@rstore/proto/testing/test-authority";
 import { expect, it } from "vitest";
 import { serverCertificateRefusal } from "./given-certificate.ts";
 
@@ -24,6 +24,11 @@ const oldMiddle = issue({ name: "middle", key: middle.key, issuer: root, days: 1
 const selfSigned = issue({ name: "demo", extensions: ofServer });
 const withUsage = (usage: string): Issued =>
   issue({ name: "demo", issuer: root, extensions: [...ofServer, `extendedKeyUsage=${usage}`] });
+const sha1Root = issue({ name: "root", key: root.key, digest: "sha1" });
+const sha1Middle = issue({ name: "middle", key: middle.key, issuer: root, digest: "sha1" });
+const sha1Server = issue({ name: "demo", issuer: root, extensions: ofServer, digest: "sha1" });
+const shortRoot = issue({ name: "short", key: rsaKey(1024) });
+const belowShortRoot = issue({ name: "demo", issuer: shortRoot, extensions: ofServer });
 
 function refusal(chain: readonly Issued[], trusted: readonly Issued[], days = 2): string | undefined {
   const pem = (all: readonly Issued[]): string => all.map(({ cert }) => cert).join("");
@@ -37,6 +42,7 @@ it.each([
   ["the intermediate authority in ca.crt", [server], [middle, root]],
   ["the root in both files", [server, middle, root], [root]],
   ["an expired root beside its successor", [server, middle], [oldRoot, root]],
+  ["a root that signed itself with SHA-1", [server, middle], [sha1Root]],
   ["its own signature", [selfSigned], [selfSigned]],
   ["the usages of servers and clients", [withUsage("clientAuth,serverAuth")], [root]],
 ])("accepts a certificate with %s", (_, chain, trusted) => {
@@ -49,6 +55,9 @@ it.each([
   ["the root in place of its issuer", [server, root], [root], "no authority in ca.crt has issued"],
   ["an expired intermediate authority", [server, oldMiddle], [root], "CN=middle expired at"],
   ["an expired root", [server, middle], [oldRoot], "CN=root expired at"],
+  ["a signature with SHA-1", [sha1Server], [root], "tls.crt is signed with a weak hash"],
+  ["an authority signed with SHA-1", [server, sha1Middle], [root], "CN=middle is signed with a weak hash"],
+  ["a root with a short key", [belowShortRoot], [shortRoot], "CN=short has a key that is too short"],
   ["only the usage of clients", [withUsage("clientAuth")], [root], "is not for servers"],
 ])("refuses a certificate with %s, as clients do", (_, chain, trusted, words) => {
   expect(refusal(chain, trusted)).toContain(words);
@@ -57,4 +66,25 @@ it.each([
 it("refuses a certificate that is not valid yet, unless the clocks can differ that much", () => {
   expect(refusal([server, middle], [root], -1)).toContain("tls.crt is not valid before");
   expect(refusal([server, middle], [root], -0.01)).toBeUndefined();
+});
+
+const cutOff = root.cert.slice(0, 200);
+const encrypted = createPrivateKey(server.key)
+  .export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "secret" })
+  .toString();
+
+it.each([
+  ["tls.crt contains a certificate that is cut off", { cert: server.cert + middle.cert + cutOff }],
+  ["ca.crt contains a certificate that is cut off", { ca: root.cert + cutOff }],
+  ["ca.crt contains no certificate in PEM format: it is encoded in base64", { ca: btoa(root.cert) }],
+  ["ca.crt has only a TRUSTED CERTIFICATE", { ca: root.cert.replaceAll(" CERT", " TRUSTED CERT") }],
+  ["without a password", { key: encrypted }],
+  [
+    "a key that is too short",
+    issue({ name: "demo", issuer: root, extensions: ofServer, key: shortRoot.key }),
+  ],
+])("names the fault of a file: %s", (words, change) => {
+  const given = { cert: server.cert + middle.cert, key: server.key, ca: root.cert, ...change };
+  const demands = { host: "demo.shop", replicaHosts: [], nowMs: Date.now() };
+  expect(serverCertificateRefusal(given, demands)).toContain(words);
 });

@@ -1,8 +1,10 @@
-import { createPrivateKey, type X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
+import { filesRefusal } from "./given-files.ts";
 import type { Certified } from "./next-certificate.ts";
 import { CLOCKS_DIFFER_MS, parsed, splitCertificates } from "./store-certificates.ts";
 
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+const RSA_MIN_BITS = 2048;
 
 type Certificates = readonly X509Certificate[];
 
@@ -19,9 +21,9 @@ export function serverCertificateRefusal(
   { cert, key, ca }: Certified,
   { host, replicaHosts, nowMs }: Demands,
 ): string | undefined {
-  const own = parsed(cert);
-  if (own === undefined) return "tls.crt is no certificate in PEM format";
-  if (!isKeyOf(own, key)) return "tls.key does not belong to the first certificate in tls.crt";
+  const unreadable = filesRefusal({ cert, key, ca });
+  if (unreadable !== undefined) return unreadable;
+  const own = new X509Certificate(cert);
   if (own.checkHost(host) === undefined) {
     return `tls.crt is not valid for ${host}, at which clients call the store`;
   }
@@ -34,10 +36,23 @@ export function serverCertificateRefusal(
   if (own.keyUsage?.includes(SERVER_AUTH) === false) {
     return "tls.crt is not for servers: have it issued with the extended key usage serverAuth";
   }
-  const untimely = timeRefusal(own, nowMs);
-  if (untimely !== undefined) return `tls.crt ${untimely}`;
+  const invalid = validityRefusal(own, nowMs);
+  if (invalid !== undefined) return `tls.crt ${invalid}`;
   if (ca === "") return "ca.crt is missing: add the root authority of tls.crt, which clients shall trust";
   return chainRefusal(own, { sent: certificatesIn(cert), trusted: certificatesIn(ca) }, nowMs);
+}
+
+function validityRefusal(certificate: X509Certificate, nowMs: number): string | undefined {
+  return timeRefusal(certificate, nowMs) ?? strengthRefusal(certificate);
+}
+
+function strengthRefusal(certificate: X509Certificate): string | undefined {
+  const bits = certificate.publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_MIN_BITS;
+  if (bits < RSA_MIN_BITS) return "has a key that is too short: RSA needs at least 2,048 bits";
+  const { signatureAlgorithm = "" } = certificate;
+  // Clients don't check the signature of a root.
+  if (!/sha1|md5/i.test(signatureAlgorithm) || isSelfSigned(certificate)) return undefined;
+  return `is signed with a weak hash (${signatureAlgorithm}), which clients refuse: have it issued with SHA-256`;
 }
 
 function timeRefusal({ validFromDate, validToDate }: X509Certificate, nowMs: number): string | undefined {
@@ -52,15 +67,14 @@ function chainRefusal(
   { sent, trusted }: Record<"sent" | "trusted", Certificates>,
   nowMs: number,
 ): string | undefined {
-  const all = [...trusted, ...sent];
+  const chain = withAuthorities(own, [...trusted, ...sent]);
   const isTrusted = ({ raw }: X509Certificate): boolean => trusted.some((one) => one.raw.equals(raw));
   const isRoot = (one: X509Certificate): boolean => isTrusted(one) && isSelfSigned(one);
-  const valid = all.filter((one) => timeRefusal(one, nowMs) === undefined);
+  const valid = chain.filter((one) => validityRefusal(one, nowMs) === undefined);
   if (withAuthorities(own, valid).some(isRoot)) return undefined;
-  const chain = withAuthorities(own, all);
   for (const one of chain) {
-    const untimely = timeRefusal(one, nowMs);
-    if (untimely !== undefined) return `the authority ${one.subject} ${untimely}`.replaceAll("\n", ", ");
+    const invalid = validityRefusal(one, nowMs);
+    if (invalid !== undefined) return `the authority ${one.subject} ${invalid}`.replaceAll("\n", ", ");
   }
   return chain.some(isTrusted)
     ? "ca.crt lacks the root authority of tls.crt: add it, because clients such as rstore don't trust an intermediate authority alone"
@@ -86,12 +100,4 @@ function isSelfSigned(certificate: X509Certificate): boolean {
 
 function certificatesIn(pem: string): Certificates {
   return splitCertificates(pem).flatMap((one) => parsed(one) ?? []);
-}
-
-function isKeyOf(certificate: X509Certificate, key: string): boolean {
-  try {
-    return certificate.checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return false;
-  }
 }

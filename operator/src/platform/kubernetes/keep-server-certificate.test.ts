@@ -132,7 +132,9 @@ it("says what the Secret lacks", async () => {
   await expect(keep({ secretName: "mine" })).rejects.toThrow("the Secret mine has no tls.key");
   client.objects.clear();
   await client.create(given({ "tls.crt": "cert", "tls.key": "key" }));
-  await expect(keep({ secretName: "mine" })).rejects.toThrow("in the Secret mine, tls.crt is no certificate");
+  await expect(keep({ secretName: "mine" })).rejects.toThrow(
+    "in the Secret mine, tls.crt contains no certificate",
+  );
 });
 
 it("refuses a certificate of the user's own that replicas or clients would refuse", async () => {
@@ -182,6 +184,13 @@ it("refuses a certificate that clients can't verify by ca.crt, and accepts sever
   const next = await give(allHosts, (own) => old + own);
   await keep({ secretName: "mine" });
   expect(authority()).toBe(old + next);
+});
+
+it("does not publish a private key that ca.crt contains", async () => {
+  const { key } = await createAuthority("other", validity);
+  const root = await give(allHosts, (own) => own + key);
+  await keep({ secretName: "mine" });
+  expect(authority()).toBe(root);
 });
 
 it("does without the right to read a Secret of the user's own, which the pods mount all the same", async () => {

@@ -1,3 +1,4 @@
+import { certificatesIn } from "@rstore/proto/program/pem-files";
 import { partsOf } from "../../certificates/given-authority.ts";
 import { serverCertificateRefusal } from "../../certificates/given-certificate.ts";
 import { nextServerCertificate } from "../../certificates/next-certificate.ts";
@@ -54,7 +55,8 @@ async function givenAuthority(parts: KeepParts, name: string): Promise<string | 
     );
     const refusal = serverCertificateRefusal(given, { host, replicaHosts, nowMs });
     if (refusal !== undefined) throw new ServerCertificateError(`in the Secret ${name}, ${refusal}`);
-    return given.ca;
+    // A file that was exported from PKCS #12 can contain the private key, which must not reach a ConfigMap.
+    return `${certificatesIn(Buffer.from(given.ca)).join("\n")}\n`;
   } catch (error) {
     if (isKubeError(error, "forbidden")) return undefined;
     throw error;
