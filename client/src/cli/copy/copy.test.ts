@@ -459,6 +459,17 @@ describe("an import", () => {
     expect(String(stderr.read())).toMatch(/^rstore: standard input, line 1: key a: /);
   });
 
+  test("causes no warning of Node.js when many writes fail at once, as in a full store", async () => {
+    let writes = 0;
+    to.hooks.operation = () =>
+      ++writes > 50 ? operationError(Reason.TOO_LARGE, Outcome.NOT_APPLIED) : undefined;
+    const warn = vi.spyOn(process, "emitWarning");
+    onTestFinished(() => warn.mockRestore());
+    const stdin = Array.from({ length: 100 }, (_, n) => `{"key":"k${n}","value":"x"}\n`).join("");
+    expect((await rstore(to, ["import"], { stdin })).stderr).toContain("continue with --from-line");
+    expect(warn).not.toHaveBeenCalled();
+  });
+
   test("gives the advice of other commands if the store can't be reached", async () => {
     const args = ["--endpoints", "http://127.0.0.1:1", "--timeout", "200ms", "import"];
     await expect

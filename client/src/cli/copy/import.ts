@@ -49,7 +49,9 @@ export async function importKeys(context: CommandContext, options: ImportOptions
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };
   const exports = new JoinedExports();
   // `readInto` may not listen for errors yet, and an error without a listener would end the process.
-  const stopReading = (): void => void source.stream.on("error", () => {}).destroy(new Error("stopped"));
+  const stopReading = (): void => {
+    if (!source.stream.destroyed) source.stream.on("error", () => {}).destroy(new Error("stopped"));
+  };
   let endedBy: NodeJS.Signals | undefined;
   const releaseSignals = takeSignals(
     (signal) => {
