@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -27,12 +27,13 @@ test("a folder without the data of a replica stays as it is", async () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test("the error for a damaged disk names its folder, since a recovery may read several", async () => {
+test("the error for a damaged disk names its folder and advises to leave it out, since a recovery may read several", async () => {
   const path = folderForTest();
   const { close } = await openLoneMember({ path });
   await close();
   for (const name of ["log", "raft"]) rmSync(join(path, name), { recursive: true, force: true });
   await expect(Survivor.open(path, failed)).rejects.toThrow(`${path}: `);
+  await expect(Survivor.open(path, failed)).rejects.toThrow(/is damaged: [^.]*\. Leave this folder out/);
 });
 
 test("the last disk can be read although its state differs from that of a lost leader", async () => {
@@ -99,6 +100,20 @@ test("the error for a disk that has lost its store says what to do", async () =>
   await expect(Survivor.open(path, failed)).rejects.toThrow(/has lost its store .*: leave this folder out/);
 });
 
+test("the error for a store that is older than its log does not advise to remove the store", async () => {
+  const [path, old] = [folderForTest(), folderForTest()];
+  await (await openLoneMember({ path })).close();
+  cpSync(join(path, "store"), old, { recursive: true });
+  const { member, close } = await openLoneMember({ path });
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  await close();
+  const directory = await openDataDirectory(path, { randomBytes, decodeConfiguration, onFatal: failed });
+  await directory.log.compact(directory.log.initialState().appliedIndex);
+  await directory.close();
+  cpSync(old, join(path, "store"), { recursive: true });
+  await expect(Survivor.open(path, failed)).rejects.toThrow("may be an old copy. Leave this folder out");
+});
+
 test("a damaged store is refused and stays where it is, because no other member has its data", async () => {
   const path = folderForTest();
   const { member, close } = await openLoneMember({ path });
@@ -108,7 +123,7 @@ test("a damaged store is refused and stays where it is, because no other member 
   truncateSync(file, statSync(file).size / 2);
   const before = readdirSync(path);
   for (let attempt = 0; attempt < 2; attempt++) {
-    await expect(Survivor.open(path, failed)).rejects.toThrow("store/ is damaged");
+    await expect(Survivor.open(path, failed)).rejects.toThrow(/store\/ is damaged.* Leave this folder out/);
     expect(readdirSync(path)).toEqual(before);
   }
 });

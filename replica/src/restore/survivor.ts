@@ -8,6 +8,7 @@ import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { layoutOf } from "../storage/layout.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
+import { CORRUPT_LOG_ADVICE } from "../storage/open-raft.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
@@ -34,9 +35,7 @@ export class Survivor {
     }
     const options = { randomBytes, decodeConfiguration, onFatal: failed, keepsDamaged: true };
     const directory = await openDataDirectory(dataDir, options).catch((cause: unknown) => {
-      if (!(cause instanceof FatalError) || cause.message.includes(dataDir)) throw cause;
-      // A recovery may read several disks, and an error about damage names only a part, such as log/.
-      throw new FatalError(cause.reason, `${dataDir}: ${cause.message}`, { cause });
+      throw cause instanceof FatalError ? recoveryError(dataDir, cause) : cause;
     });
     try {
       const { clusterId, removedIndex } = directory.identity;
@@ -100,6 +99,16 @@ export class Survivor {
   close(): Promise<void> {
     return this.#directory.close();
   }
+}
+
+function recoveryError(dataDir: string, cause: FatalError): FatalError {
+  // A recovery may read several disks, and an error about damage names only a part, such as log/.
+  let message = cause.message.includes(dataDir) ? cause.message : `${dataDir}: ${cause.message}`;
+  if (cause.reason === "corruptLog" || cause.reason === "corruptStore") {
+    const damage = message.replace(CORRUPT_LOG_ADVICE, "");
+    message = `${damage}. Leave this folder out, and restore a backup if no other is left`;
+  }
+  return new FatalError(cause.reason, message, { cause });
 }
 
 /** Opening a directory creates what is missing in it, so a folder with anything else must not be opened. */

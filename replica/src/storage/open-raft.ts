@@ -77,12 +77,13 @@ export function openEnvironment(
 }
 
 /** A damaged log may lack acknowledged entries, so this member must not continue (B7). */
+export const CORRUPT_LOG_ADVICE =
+  ". Entries that this member acknowledged may be lost, so it must not vote again. If the others are a " +
+  "majority, replace it with an empty member. Otherwise keep its data, and recover from an intact disk or " +
+  "restore a backup";
+
 export function corruptLogMessage(folder: string, what: string): string {
-  return (
-    `${folder} is damaged: ${what}. Entries that this member acknowledged may be lost, so it must not vote or ` +
-    "lead again: remove it from the cluster and add a new, empty member instead. If no other member has the data, " +
-    "restore a backup"
-  );
+  return `${folder} is damaged: ${what}${CORRUPT_LOG_ADVICE}`;
 }
 
 function corruptStoreMessage(what: string): string {

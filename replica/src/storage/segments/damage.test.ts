@@ -154,7 +154,10 @@ describe("log/", () => {
     for (const name of segments()) rmSync(inLog(name));
     await expect(open()).rejects.toThrow("log/ is damaged: it is empty");
     rmSync(inLog(), { recursive: true });
-    await expect(open()).rejects.toMatchObject({ reason: "corruptLog" });
+    await expect(open()).rejects.toMatchObject({
+      reason: "corruptLog",
+      message: expect.stringMatching(/If the others are a majority, replace .* Otherwise keep its data/),
+    });
     rmSync(join(folder, "superblock"));
     await expect(openTest(folder, { segmentLog: true })).rejects.toThrow("but store/ has data");
   });
