@@ -3,7 +3,7 @@ import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { BatchSpanProcessor, type Sampler, SamplingDecision, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Client, withLock } from "@rstore/client";
 import { openTelemetryTracing } from "@rstore/client/tracing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
@@ -222,5 +222,19 @@ describe("traces", { timeout: 90_000 }, () => {
     expect(said()).toBeGreaterThan(0);
     expect(said()).toBeLessThanOrEqual(2 + Math.floor((performance.now() - firstSaidMs) / 30_000));
     expect(await replica.stop()).toBe(0);
+  });
+});
+
+it.each([
+  ["https://store.example", "store.example", 443],
+  ["http://store.example", "store.example", 80],
+  ["http://[::1]:4001", "::1", 4001],
+])("the span of a request to %s names the address and the port", (url, address, port) => {
+  const tracer = new TracerProvider().getTracer("test");
+  const startSpan = vi.spyOn(tracer, "startSpan");
+  openTelemetryTracing({ getTracer: () => tracer }).request(`/${request}`, url, []);
+  expect(startSpan.mock.lastCall?.[1]?.attributes).toEqual({
+    "server.address": address,
+    "server.port": port,
   });
 });

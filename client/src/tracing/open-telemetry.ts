@@ -38,10 +38,13 @@ class OpenTelemetryTracing implements ClientTracing {
     // The child of a call that is not sampled would be missing from the traces of all calls.
     const first = all.find(({ span }) => span.isRecording()) ?? all[0];
     const others = all.filter((call) => call !== first);
-    const { hostname, port } = new URL(url);
+    const { protocol, hostname, port } = new URL(url);
     const options = {
       kind: SpanKind.CLIENT,
-      attributes: { "server.address": hostname, "server.port": Number(port) },
+      attributes: {
+        "server.address": hostname.replace(/^\[(.*)\]$/, "$1"),
+        "server.port": Number(port || (protocol === "http:" ? 80 : 443)),
+      },
       links: others.map(({ span }) => ({ context: span.spanContext() })),
     };
     const parent: Context = first === undefined ? ROOT_CONTEXT : trace.setSpan(ROOT_CONTEXT, first.span);
