@@ -118,7 +118,9 @@ export class CommandContext {
     if (typed !== "") return typed;
     throw new CliError(
       exitCodes.usage,
-      `there is no password of ${user}: type it on a terminal, or set RSTORE_PASSWORD`,
+      this.io.stdin.isTTY === true
+        ? `there is no password of ${user}: type it, or set RSTORE_PASSWORD`
+        : `there is no password of ${user}: set RSTORE_PASSWORD, because standard input is not a terminal`,
     );
   }
 

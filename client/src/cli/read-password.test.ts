@@ -11,7 +11,9 @@ it("a command that has used up its input says how to give the password", async (
   const args = ["--endpoints", replica.url, "--user", "alice", "put", "a", "-"];
   const { code, stderr } = await runCli(args, { stdin: "the value" });
   expect(code).not.toBe(0);
-  expect(stderr).toMatch(/there is no password of alice: type it on a terminal, or set RSTORE_PASSWORD/);
+  expect(stderr).toMatch(
+    /there is no password of alice: set RSTORE_PASSWORD, .* standard input is not a terminal/,
+  );
   expect(stderr).not.toMatch(/may have been applied/);
 });
 
