@@ -2,6 +2,7 @@ import { type ErrorDetail, Outcome as WireOutcome, Reason as WireReason } from "
 import { reasonFromWire } from "@rstore/proto/words/wire-reasons";
 import { withoutOutcome } from "./error-texts.ts";
 import { type ErrorFacts, loginSubject, type Reason, RstoreError } from "./errors.ts";
+import { messageOf } from "./is-error.ts";
 
 /**
  * The failure of one attempt, before the client decides whether to retry. It is internal: callers see RstoreError.
@@ -43,7 +44,7 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   if (error instanceof RstoreError) {
     return new AttemptError(error.reason, error.message, { applied: "no", cause: error });
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 

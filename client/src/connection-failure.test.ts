@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { connectionFailure } from "./connection-failure.ts";
 
@@ -46,4 +47,14 @@ test.each([
   ],
 ])("shows only the reason of another error of OpenSSL, in one line (%#)", (message, expected) => {
   expect(connectionFailure(new Error(message))).toBe(expected);
+});
+
+test.each([
+  [
+    'new AggregateError([new Error("refused ::1"), new Error("refused 127.0.0.1")])',
+    "refused ::1, refused 127.0.0.1",
+  ],
+  ['Object.assign(new Error(), { code: "CERT_HAS_EXPIRED" })', "its certificate has expired"],
+])("explains an error from another realm, as those of Node.js are in Jest (%#)", (source, expected) => {
+  expect(connectionFailure(runInNewContext(source))).toBe(expected);
 });

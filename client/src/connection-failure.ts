@@ -1,3 +1,5 @@
+import { isError, messageOf } from "./is-error.ts";
+
 /** The faults of a connection, by the codes of Node.js and OpenSSL. */
 const faultsByCode = {
   ENOTFOUND: "unknown-host",
@@ -30,7 +32,7 @@ interface SystemError extends Error {
 
 /** The fault that the code of the error, or of one of its causes, stands for. */
 export function connectionFault(error: unknown): ConnectionFault | undefined {
-  if (!(error instanceof Error)) return undefined;
+  if (!isError(error)) return undefined;
   const code = (error as SystemError).code as keyof typeof faultsByCode;
   return faultsByCode[code] ?? connectionFault(error.cause);
 }
@@ -38,9 +40,7 @@ export function connectionFault(error: unknown): ConnectionFault | undefined {
 /** Says why a connection failed. Errors of TLS are explained, because those of OpenSSL name neither cause nor remedy. */
 export function connectionFailure(error: Error): string {
   // A host name with several addresses fails with one error per address, and an empty message of its own.
-  if (error instanceof AggregateError) {
-    return error.errors.map((one: unknown) => (one instanceof Error ? one.message : String(one))).join(", ");
-  }
+  if ("errors" in error && Array.isArray(error.errors)) return error.errors.map(messageOf).join(", ");
   const { message, cert } = error as SystemError;
   const fault = connectionFault(error);
   if (fault === "no-issuer")

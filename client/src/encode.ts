@@ -1,12 +1,13 @@
 import { type DescMessage, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { RstoreError } from "./errors.ts";
+import { messageOf } from "./is-error.ts";
 
 /** Encodes a request. If a value does not fit its field, the error is "invalid-argument". */
 export function encode<T extends DescMessage>(schema: T, message: MessageShape<T>): Uint8Array {
   try {
     return toBinary(schema, message);
   } catch (cause) {
-    const problem = cause instanceof Error ? cause.message : String(cause);
+    const problem = messageOf(cause);
     throw new RstoreError("invalid-argument", `${problem}; nothing was sent`, { cause });
   }
 }

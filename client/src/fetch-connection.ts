@@ -5,6 +5,7 @@ import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
+import { messageOf } from "./is-error.ts";
 import { pause } from "./pause.ts";
 import type {
   Channel,
@@ -148,7 +149,7 @@ class FetchConnection implements ReplicaConnection, Channel {
     }
     const why = this.#closing.signal.aborted
       ? "the client was closed"
-      : `${cause instanceof Error ? cause.message : cause}; check that the replica runs and allows this page's origin`;
+      : `${messageOf(cause)}; check that the replica runs and allows this page's origin`;
     // A browser does not report whether the request was sent.
     return new AttemptError("unavailable", `the request to ${this.#url} failed: ${why}`, {
       applied: "maybe",

@@ -2,6 +2,7 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
+import { messageOf } from "./is-error.ts";
 import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
 import { nextRequestId } from "./request-id.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
@@ -136,7 +137,7 @@ async function given(secret: Secret, field: string): Promise<string> {
     if (typeof text === "string") return text;
     throw new TypeError(`${field} must return a string, not ${typeof text}`);
   } catch (cause) {
-    const message = cause instanceof Error ? cause.message : String(cause);
+    const message = messageOf(cause);
     throw new AttemptError("unauthenticated", message, { applied: "no", cause });
   }
 }

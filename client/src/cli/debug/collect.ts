@@ -1,6 +1,7 @@
 import { idText } from "../../bytes.ts";
 import { Client } from "../../client.ts";
 import { diagnose } from "../../diagnose.ts";
+import { messageOf } from "../../is-error.ts";
 import type { Member, MemberList, TlsOptions } from "../../types.ts";
 import type { Identity } from "../context.ts";
 import { knownMembers } from "../known-members.ts";
@@ -168,8 +169,4 @@ function listJson(list: MemberList): unknown {
 
 function indented(value: unknown): string {
   return `${JSON.stringify(JSON.parse(json(value)), undefined, 2)}\n`;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
