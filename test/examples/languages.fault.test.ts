@@ -141,6 +141,21 @@ describe("examples/languages", () => {
       expectDocumentedOutput("python-etcd.md", "python", (program) =>
         start(chooseFirst + program, deadProxy),
       ));
+    it("python-etcd.md leaves a first replica that has a status, and whose other calls time out", async () => {
+      const cutOff = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
+        const status = headers[":path"]?.endsWith("/Status") ? "0" : "4";
+        stream.on("error", () => {}).on("wantTrailers", () => stream.sendTrailers({ "grpc-status": status }));
+        stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
+        const emptyMessage = Buffer.alloc(5);
+        stream.resume().end(emptyMessage);
+      });
+      await once(cutOff.listen(0, "127.0.0.1"), "listening");
+      onTestFinished(() => void cutOff.close());
+      const ports = `${(cutOff.address() as AddressInfo).port}, ${(await cluster().leader()).clientPort}`;
+      const [program = ""] = blocksOf("python-etcd.md", "python");
+      const { stdout } = await start(chooseFirst + program.replace("4001, 4002, 4003", ports));
+      expect(stdout.trimEnd().split("\n")).toEqual(documentedOutput(program));
+    });
   });
 
   it.skipIf(announced(missingProgram("go")))(
