@@ -115,6 +115,11 @@ describe("members that require TLS", () => {
   test("never connect with a member that speaks no TLS, in neither direction", async () => {
     const [one, two] = [await member(1n, { mode: "required" }), await plainMember(2n)];
     await refused(one, two);
+    expect(lines).toEqual(logged({ msgId: "peer.disconnected", reason: "it does not speak TLS" }));
+    const secureCall = peerPortCalls(dialPeers(opened[0], testClock, log), testClock);
+    await expect(secureCall(two.url, MembershipService.method.join, {}, 60_000)).rejects.toThrow(
+      /^it does not speak TLS$/,
+    );
     two.transport.setPeers([{ memberId: 1n, peerUrl: one.url }]);
     await until("the refusal", () => whys("tls.refused").includes("it speaks no TLS"));
     expect(one.handler.admitted).toEqual([]);
@@ -149,10 +154,14 @@ describe("members that require TLS", () => {
   });
 
   test.each<[string, Partial<Certified>, RegExp]>([
-    ["a foreign certificate", {}, /self.signed|unable to/],
-    ["an expired certificate", { issue: { endsMs: Date.now() - 1_000 } }, /expired/],
-    ["a certificate for another host", { issue: { hosts: ["b.example"] } }, /altnames|Host/],
-  ])("send nothing to a member with %s", async (name, certified, reason) => {
+    ["a foreign certificate", {}, /its certificate is not from an authority in --peer-tls-ca-file/],
+    ["an expired certificate", { issue: { endsMs: Date.now() - 1_000 } }, /its certificate .* has expired/],
+    [
+      "a certificate for another host",
+      { issue: { hosts: ["b.example"] } },
+      /its certificate is for other hosts: DNS:b.example/,
+    ],
+  ])("send nothing to a member with %s, and say why", async (name, certified, reason) => {
     // People set this for other servers, such as a collector of traces.
     vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -174,6 +183,22 @@ describe("members that require TLS", () => {
     expect(warnings()).toMatchObject([
       { address: "http://127.0.0.1:1", reason: expect.stringContaining("ECONNREFUSED") },
     ]);
+  });
+
+  test("name the cause for each address of a host with several addresses", async () => {
+    await member(1n, { mode: "required" });
+    const addresses = [
+      { address: "127.0.0.1", family: 4 },
+      { address: "::1", family: 6 },
+    ];
+    const answer = (_host: string, _options: unknown, done: () => void) =>
+      process.nextTick(done, null, addresses);
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(answer as never);
+    onTestFinished(() => lookup.mockRestore());
+    const call = peerPortCalls(dialPeers(opened[0], testClock, log), testClock);
+    await expect(
+      call("http://two.peers.example:1", MembershipService.method.join, {}, 60_000),
+    ).rejects.toThrow(/127\.0\.0\.1:1, .*::1/);
   });
 
   test("warn again if a member can't be reached for another reason", async () => {

@@ -1,10 +1,8 @@
 import type { Logger } from "../../log.ts";
 import type { PeerTls } from "../../tls/peer-tls.ts";
-import { reasonOf } from "../../tls/tls-acceptor.ts";
 import type { TransportClock } from "../clock.ts";
 import { dialEither } from "../dial-either.ts";
 import type { DialPeer } from "../network.types.ts";
-import type { PeerError } from "../peer-error.ts";
 import { dialTls } from "./dial-tls.ts";
 import { dialOverHttp2 } from "./dialled-connection.ts";
 import { dialTcp } from "./session.ts";
@@ -25,12 +23,6 @@ export function dialPeers(
   return dialEither({
     preferred: secure,
     other: plain,
-    changed: (peerUrl, reason) => log?.record("peer.plain", { peerUrl, why: whyOf(reason) }),
+    changed: (peerUrl, reason) => log?.record("peer.plain", { peerUrl, why: reason.message }),
   });
-}
-
-function whyOf({ cause, message }: PeerError): string {
-  if (!(cause instanceof Error)) return message;
-  const { code } = cause as NodeJS.ErrnoException;
-  return code === "ERR_SSL_WRONG_VERSION_NUMBER" ? "it does not speak TLS" : reasonOf(cause);
 }

@@ -1,4 +1,5 @@
 import type { Http2Stream, ServerHttp2Stream } from "node:http2";
+import { dialFailure } from "../../tls/dial-failure.ts";
 import type { TransportClock } from "../clock.ts";
 import { endStreamEnvelope } from "../envelope.ts";
 import { MessageReader } from "../message-reader.ts";
@@ -108,6 +109,6 @@ export class AcceptedStreamChannel<Out, In> extends StreamChannel<Out, In> imple
 
 export function unreachable(error: unknown): PeerError {
   if (error instanceof PeerError) return error;
-  const message = error instanceof Error ? error.message : "the connection was closed";
+  const message = error instanceof Error ? dialFailure(error) : "the connection was closed";
   return new PeerError("unreachable", message, { cause: error });
 }
