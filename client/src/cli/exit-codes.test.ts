@@ -97,3 +97,10 @@ it.each([
 ])("%s at a peer port is not blamed on --endpoints", (code, advice) => {
   expect(adviceFrom(peerPortError(failedBy(code)))).toMatch(advice);
 });
+
+it.each(["SELF_SIGNED_CERT_IN_CHAIN", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"])(
+  "%s at a peer port advises one file with the authorities of both ports",
+  (code) => {
+    expect(adviceFrom(peerPortError(failedBy(code)))).toMatch(/different authorities, put both/);
+  },
+);

@@ -128,6 +128,9 @@ function peerRefusalAdvice(error: RstoreError): string | undefined {
   }
   const fault = connectionFault(error);
   if (fault === "other-hosts") return "the certificate of a member must name the host of its peer URL.";
+  if (fault === "untrusted" || fault === "no-issuer") {
+    return `${adviceByFault[fault]} If the ports for clients and members have different authorities, put both into the file of --ca-file.`;
+  }
   return fault === undefined || fault === "unknown-host" ? undefined : adviceByFault[fault];
 }
 
