@@ -14,6 +14,11 @@ import { createSocketPair } from "./socket-pair.ts";
 import { isTrailersOnly } from "./trailers-only.ts";
 
 const endStreamFlag = 0x1;
+/**
+ * No limit. Node.js 26.15 counts unread responses, and above 10 MB it would reset the other calls of the connection. The
+ * number of streams and their windows limit this memory.
+ */
+const maxSessionMemory = 2 ** 32 - 1;
 /** gRPC, but not gRPC-Web, whose trailers are a part of the body. */
 const grpcTypePattern = /^application\/grpc($|\+)/;
 
@@ -59,7 +64,7 @@ export class Bridge {
     });
     this.#server.emit("connection", far);
     assert(isNamed, "a session opens at once, so that it can't get the name of another caller");
-    const session = connect("http://bridge", { createConnection: () => near });
+    const session = connect("http://bridge", { createConnection: () => near, maxSessionMemory });
     session.on("error", () => {});
     this.#session = session;
     return session;
