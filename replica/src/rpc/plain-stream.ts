@@ -90,9 +90,7 @@ class PlainStream {
         // From now on, it counts only as a stream.
         plain.admitted.leave();
         if (!response.headersSent) response.writeHead(200, this.#headers(to));
-        if (!response.write(part) && !this.#closed.signal.aborted) {
-          await Promise.race([once(response, "drain"), once(response, "close")]);
-        }
+        if (!response.write(part)) await once(response, "drain", { signal: this.#closed.signal });
         await ownChunk();
       }
     } catch (thrown) {
