@@ -37,6 +37,11 @@ describe("the dependencies of the repository", () => {
     expect(conflicts).toEqual([]);
   });
 
+  it("no workspace has its own copy of a library", () => {
+    const copies = libraries.map(({ path }) => path).filter((path) => !path.startsWith("node_modules/"));
+    expect(copies, "run `npm dedupe`").toEqual([]);
+  });
+
   it("package.json says of each package whether its install scripts may run, which npm 12 asks for", () => {
     const scripted = libraries.filter(({ hasInstallScript }) => hasInstallScript === true);
     const names = scripted.map(({ path }) => path.split("node_modules/").at(-1));
