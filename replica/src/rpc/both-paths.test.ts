@@ -188,13 +188,13 @@ const grpcCases: readonly Case[] = [
     name: "an incomplete envelope",
     method: "Put",
     body: () => Buffer.from([0, 0, 0]),
-    code: Code.InvalidArgument,
+    code: Code.Internal,
   },
   {
     name: "an incomplete message",
     method: "Put",
     body: (protocol) => putBody(protocol).subarray(0, 8),
-    code: Code.InvalidArgument,
+    code: Code.Internal,
   },
   {
     name: "two messages",

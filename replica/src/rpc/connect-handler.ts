@@ -42,9 +42,6 @@ import { streamHeaders } from "./stream-headers.ts";
 import type { StreamPlaces } from "./stream-places.ts";
 import { withPlainMessage } from "./unary-wire.ts";
 
-/** The longest delay of a timer in Node. Timers with longer delays fire at once. */
-const timerMaxMs = 2 ** 31 - 1;
-
 /** Services that report health. They have additional places in Admission. */
 const urgentServices = new Set([Health.typeName, MaintenanceService.typeName]);
 
@@ -260,9 +257,9 @@ class Exchange {
     });
     replaceAuthority(this.request.headers);
     const universal = universalRequestFromNodeRequest(this.request, this.#response, undefined, values);
-    const mostMs = this.route.isLong ? timerMaxMs : limits.maxTimeoutMs;
-    if (timeoutMs !== undefined && timeoutMs > mostMs) {
-      universal.header.set(header, isGrpc ? `${Math.ceil(mostMs / 1000)}S` : String(mostMs));
+    const { maxTimeoutMs } = limits;
+    if (!this.route.isLong && timeoutMs !== undefined && timeoutMs > maxTimeoutMs) {
+      universal.header.set(header, isGrpc ? `${Math.ceil(maxTimeoutMs / 1000)}S` : String(maxTimeoutMs));
     }
     const isJsonWrite = writesKeys(this.route.name) && this.request.headers["content-type"]?.includes("json");
     return { ...universal, body: isJsonWrite ? this.#checkedWrite() : this.#boundedBody() };
@@ -313,6 +310,8 @@ class Exchange {
       code = countedCodeOfAnswer(universal, last);
     } finally {
       this.#count(code ?? this.#abandonedCode());
+      // A stream with unread requests would never close, and so would keep its place.
+      if (this.request.httpVersionMajor === 2) refuseBody(this.request, this.#response);
     }
   }
 

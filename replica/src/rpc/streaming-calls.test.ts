@@ -114,6 +114,48 @@ it("ends a stream at its deadline, with a status", async () => {
   await nothingIsOpen();
 });
 
+it.each([
+  { "content-type": "application/grpc", "grpc-timeout": "720H" },
+  { "content-type": "application/grpc", "grpc-timeout": "99999999H" },
+  { "content-type": "application/connect+proto", "connect-timeout-ms": "9999999999" },
+])("keeps a stream open whose deadline is too far for a timer: %j", async (headers) => {
+  const path = "/grpc.health.v1.Health/Watch";
+  const session = harness.session();
+  const request = session.request({ ":method": "POST", ":path": path, ...headers });
+  await once(request.end(Buffer.alloc(5)), "data");
+  // A timer that overflows fires after 1 ms, so before the deadline of this later call.
+  await rawCall(
+    session,
+    path,
+    { "content-type": "application/grpc", "grpc-timeout": "50m" },
+    Buffer.alloc(5),
+  );
+  expect(request.readableEnded).toBe(false);
+  request.close();
+});
+
+it("sends the status of streams that end with unread requests, and releases their places", async () => {
+  const session = harness.session();
+  const calls = Array.from({ length: 40 }, async () => {
+    const request = session.request({
+      ":method": "POST",
+      ":path": "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+      "content-type": "application/grpc",
+    });
+    let status: unknown;
+    const record = (fields: Record<string, unknown>) => (status ??= fields["grpc-status"]);
+    request.on("response", record).on("trailers", record).resume();
+    const listServices = envelope(Buffer.from([0x3a, 0]));
+    const malformed = envelope(Buffer.from([0xff]));
+    request.write(Buffer.concat([listServices, malformed, Buffer.alloc(100_000)]));
+    await once(request, "end");
+    request.close();
+    return status;
+  });
+  expect(new Set(await Promise.all(calls))).toEqual(new Set([String(Code.Internal)]));
+  await nothingIsOpen();
+});
+
 it("answers a refused request before its end, and releases its place", async () => {
   const session = harness.session();
   const path = "/rstore.v1.KvService/Put";

@@ -44,7 +44,7 @@ function envelopeEnd(body: Buffer, start: number): number {
   const left = body.length - start;
   const end =
     left < envelopeHeaderBytes ? Infinity : start + envelopeHeaderBytes + body.readUInt32BE(start + 1);
-  if (end > body.length) throw new ConnectError("protocol error: incomplete envelope", Code.InvalidArgument);
+  if (end > body.length) throw new ConnectError("protocol error: incomplete envelope", Code.Internal);
   return end;
 }
 

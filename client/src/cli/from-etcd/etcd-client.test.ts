@@ -244,6 +244,23 @@ test("a call that waited for a connection reports only why the connection failed
   expect(problemOf(error)).toMatch(/^connect ECONNREFUSED \S+$/);
 });
 
+test("a read is retried if a proxy ends its response in the middle of a message", async () => {
+  const message = create(RangeResponseSchema, { count: 7n });
+  const body = encodeEnvelope(0, toBinary(RangeResponseSchema, message));
+  let calls = 0;
+  const proxy = createServer((request, response) => {
+    request.resume();
+    response.writeHead(200, { "content-type": "application/grpc" });
+    if (++calls === 2) return void response.end(body.subarray(0, -1));
+    response.addTrailers({ "grpc-status": "0" });
+    response.end(body);
+  });
+  const read = readerOf(await listen(proxy));
+  await read();
+  await expect(read()).resolves.toMatchObject({ count: 7n });
+  expect(calls).toBe(3);
+});
+
 test("an answer of another cluster is refused", async () => {
   const member = new Member();
   const read = readerOf(await member.start());
