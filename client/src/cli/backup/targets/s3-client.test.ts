@@ -1,6 +1,6 @@
 import dns from "node:dns";
 import { once } from "node:events";
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -38,7 +38,8 @@ it("takes new keys and a new authority of the server as soon as their files are 
   expect(await target.list()).toEqual([]);
 
   writeFileSync(keyFile!, "new\n");
-  copyFileSync(second.caFile, caFile!);
+  // Indented, as when it is copied out of a manifest.
+  writeFileSync(caFile!, readFileSync(second.caFile, "utf8").replace(/^/gm, "    "));
   server.setSecureContext(await second.issue("s3"));
   server.closeAllConnections();
   expect(await target.list()).toEqual([]);
@@ -76,4 +77,17 @@ it("names a server without the final dot of its host, which servers in Go refuse
   expect(await list({ AWS_CA_BUNDLE: authority.caFile })).toEqual([]);
   await expect(list()).rejects.toThrow("not from a trusted authority");
   expect([lookup.mock.lastCall?.[0], ...new Set(names)]).toEqual(["s3.example.", "s3.example"]);
+});
+
+it("says what is wrong with the file of the authority, such as that it is still in base64", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  writeFileSync(authority.caFile, readFileSync(authority.caFile, "base64"));
+  const env = {
+    AWS_ENDPOINT_URL_S3: "https://127.0.0.1:1",
+    AWS_ACCESS_KEY_ID: "key",
+    AWS_SECRET_ACCESS_KEY: "secret",
+    AWS_CA_BUNDLE: authority.caFile,
+  };
+  expect(() => openS3Target("s3://bucket", env, {})).toThrow(/^AWS_CA_BUNDLE: .* encoded in base64/);
 });

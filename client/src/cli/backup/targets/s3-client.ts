@@ -4,6 +4,7 @@ import { Agent } from "node:https";
 import { join } from "node:path";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
+import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
@@ -121,7 +122,8 @@ class BundleAgent extends NamingAgent {
     super();
     this.#path = path;
     try {
-      this.#authority = readFileSync(path);
+      this.#authority = decodePem(readFileSync(path));
+      firstCertificate(this.#authority, path);
     } catch (cause) {
       throw new CliError(exitCodes.usage, `AWS_CA_BUNDLE: ${(cause as Error).message}`, { cause });
     }
@@ -129,7 +131,7 @@ class BundleAgent extends NamingAgent {
 
   override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
     try {
-      this.#authority = readFileSync(this.#path);
+      this.#authority = decodePem(readFileSync(this.#path));
     } catch {
       // The file is being replaced.
     }
