@@ -1,20 +1,22 @@
 import { RstoreError } from "./errors.ts";
+import { LongTimer } from "./long-timer.ts";
 
 /** Waits, or rejects when the signal is aborted. */
 export function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = () => {
-      clearTimeout(timer);
+      timer.clear();
       signal?.removeEventListener("abort", abort);
     };
     const abort = () => {
       end();
       reject(canceled(signal));
     };
-    const timer = setTimeout(() => {
+    const timer = new LongTimer(() => {
       end();
       resolve();
-    }, durationMs);
+    });
+    timer.set(durationMs);
     if (signal?.aborted === true) abort();
     else signal?.addEventListener("abort", abort, { once: true });
   });

@@ -1,5 +1,6 @@
 import { probeTls } from "@rstore/proto/http2/probe-tls";
 import { isConnectionError, peerPortSubject, RstoreError } from "./errors.ts";
+import { timerMaxMs } from "./long-timer.ts";
 import { normalUrl } from "./normal-url.ts";
 import type { TlsOptions } from "./types.ts";
 
@@ -17,7 +18,7 @@ export async function callablePeerUrl(
   if (tls === undefined || url.startsWith("https:")) return url;
   // Node.js accepts any Uint8Array, but its types allow only Buffers.
   const options = tls as Parameters<typeof probeTls>[1];
-  const isPlain = (await probeTls(url, options, timeoutMs)) === "plain";
+  const isPlain = (await probeTls(url, options, Math.min(timeoutMs, timerMaxMs))) === "plain";
   return isPlain ? url : url.replace(/^http:/, "https:");
 }
 

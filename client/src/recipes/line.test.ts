@@ -139,6 +139,17 @@ test("with a waitMs of 0 a client takes a free turn, however slow the store is",
   expect(await takeTurn(store, line, ({ signal }) => signal.aborted, { waitMs: 0 })).toBe(false);
 });
 
+test.each([2 ** 33, Infinity])("a waitMs of %d does not end at the limit of a timer", async (waitMs) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const put = async (): Promise<{ revision: bigint }> => {
+    await vi.advanceTimersByTimeAsync(2 ** 32);
+    return { revision: 5n };
+  };
+  const store = { ...storeWith(() => [own]).store, put } as unknown as Keyspace;
+  expect(await takeTurn(store, line, ({ signal }) => signal.aborted, { waitMs })).toBe(false);
+});
+
 test("with a waitMs of 0 a client does not wait for another one", async () => {
   const { store } = storeWith(() => [first, own], expect.unreachable);
   await expect(takeTurn(store, line, () => {}, { waitMs: 0 })).rejects.toMatchObject({

@@ -5,6 +5,7 @@ import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames, checkOperationNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
+import { LongTimer } from "../long-timer.ts";
 import type { BytesLike, CallOptions, Txn, TxnDelete, TxnOperation, TxnPut, TxnRun } from "../types.ts";
 import { readAgainIfCompacted } from "./read-again.ts";
 import { SharedReads } from "./shared-reads.ts";
@@ -121,8 +122,8 @@ export async function takeTurn<T>(
     const message = `the turn at ${place.name} did not come within ${waitMs} ms; the task was not run`;
     late.abort(new RstoreError("deadline-exceeded", message, { facts: { subject: "waitMs" } }));
   };
-  const timer =
-    waitMs === undefined || waitMs === 0 ? undefined : setTimeout(giveUp, timeoutField(waitMs, "waitMs"));
+  const timer = new LongTimer(giveUp);
+  if (waitMs !== undefined && timeoutField(waitMs, "waitMs") !== 0) timer.set(waitMs);
   const wait = new Wait(store.calls);
   let isWaiting = place.retriesFromStart === true;
   let hasRun = false;
@@ -136,7 +137,7 @@ export async function takeTurn<T>(
     isWaiting = false;
     hasRun = true;
     wait.served();
-    clearTimeout(timer);
+    timer.clear();
     return task(turn);
   };
   const either = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal]);
@@ -152,7 +153,7 @@ export async function takeTurn<T>(
     const message = `the task was not run, because the request for the turn at ${place.name} failed: ${error.message}`;
     throw new RstoreError(reason, message, { outcome, facts, cause: error });
   } finally {
-    clearTimeout(timer);
+    timer.clear();
   }
 }
 

@@ -207,6 +207,15 @@ test.each([
   await expect(Promise.all([read(), read()])).resolves.toHaveLength(2);
 });
 
+test("a login works with a timeout beyond the limit of a timer", async () => {
+  const member = new Member();
+  member.token = "first";
+  const warned = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warned.mockRestore());
+  await readerOf(await member.start(), { user: "root:secret", timeoutMs: 2 ** 32 })();
+  expect(warned).not.toHaveBeenCalled();
+});
+
 const denied = new ConnectError("etcdserver: permission denied", Code.PermissionDenied);
 
 test.each([

@@ -269,8 +269,9 @@ export class EtcdClient {
   async #authenticate(): Promise<void> {
     const auth = createClient(Auth, this.#member.transport);
     const logIn = (options: CallOptions) => auth.authenticate(this.#user!, options);
+    const timeoutMs = Math.min(this.#options.timeoutMs, transferMaxMs);
     try {
-      this.#token = (await attemptAt(this.#member, this.#options.timeoutMs, logIn)).token;
+      this.#token = (await attemptAt(this.#member, timeoutMs, logIn)).token;
     } catch (error) {
       if (!ConnectError.from(error).rawMessage.includes("authentication is not enabled")) throw error;
       // As etcdctl does, continue without a token.

@@ -1,5 +1,5 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { idText } from "../../bytes.ts";
+import { pause } from "../../pause.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { jsonFromKey, printable } from "../encoding.ts";
@@ -29,7 +29,7 @@ export async function keepLeaseAlive(context: CommandContext, id: bigint, once: 
       await context.print({ lease: idText(id), ttlMs }, () => `renewed for ${secondsText(ttlMs)}`);
       let waitMs = Number(ttlMs) / renewalsPerTtl;
       for (let renewedMs = performance.now(); !once; ) {
-        await pause(waitMs, undefined, { signal: ending.signal });
+        await pause(waitMs, ending.signal);
         const askedMs = performance.now();
         try {
           ttlMs = await renew(leases, id, ending.signal);

@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { pause } from "../../pause.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { json } from "../output.ts";
@@ -34,7 +34,7 @@ export async function top(context: CommandContext, { intervalMs, once }: TopOpti
   try {
     await sampler.start(timeout);
     for (let before = await sampler.sample(); ; ) {
-      await pause(intervalMs, undefined, { signal: ending.signal });
+      await pause(intervalMs, ending.signal);
       const after = await sampler.sample();
       if (ending.signal.aborted) return;
       const rates = ratesBetween(before, after);
