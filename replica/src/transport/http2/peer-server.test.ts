@@ -1,10 +1,11 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import http2 from "node:http2";
 import net from "node:net";
-import { type ConnectRouter, createClient } from "@connectrpc/connect";
+import { Code, type ConnectRouter, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { FatalError } from "../../errors.ts";
 import { connect, linked, startMember, TestNetwork, testClock, until } from "../transport-harness.ts";
 import { abandonPipelined, answersAfterCancelled, cutOffCalls } from "./cancelled-calls-harness.ts";
@@ -73,6 +74,27 @@ describe("the peer port", () => {
       });
     expect((await post(100_000)).status).toBe(429);
     expect((await post(1)).status).toBe(200);
+  });
+
+  test("releases the streams of refused calls whose bodies it has not read", async () => {
+    const member = await network.member(1n, { services, limits: { requestMaxBytes: 10_000 } });
+    const streams: http2.Http2Stream[] = [];
+    const onStream = (message: unknown) => streams.push((message as { stream: http2.Http2Stream }).stream);
+    subscribe("http2.server.stream.created", onStream);
+    onTestFinished(() => void unsubscribe("http2.server.stream.created", onStream));
+    const session = http2.connect(member.url);
+    onTestFinished(() => session.destroy());
+    const path = "/rstore.v1.MembershipService/Bootstrap";
+    for (let call = 0; call < 3; call++) {
+      const request = session.request({
+        ":method": "POST",
+        ":path": path,
+        "content-type": "application/grpc",
+      });
+      const [trailers] = await once(request.end(Buffer.alloc(200_000, 1)).resume(), "trailers");
+      expect(trailers["grpc-status"]).toBe(String(Code.ResourceExhausted));
+    }
+    await vi.waitFor(() => expect(streams.filter(({ destroyed }) => destroyed).length).toBe(3), 10_000);
   });
 
   test("keeps a connection on which many calls were cancelled", async () => {

@@ -208,6 +208,8 @@ class Http2PeerServer implements PeerServer {
       stream.once("close", () => {
         calls -= 1;
       });
+      // Discard the rest of the request after the response, because a stream with unread data never closes.
+      stream.once("wantTrailers", () => stream.removeAllListeners("data").resume());
       const request = new http2.Http2ServerRequest(stream, headers, {}, rawHeaders);
       this.#serve(request, new http2.Http2ServerResponse(stream), caller);
     });
