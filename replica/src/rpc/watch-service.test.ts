@@ -210,6 +210,17 @@ describe.each([true, false])("a stream of watches, with the fast path: %s", (fas
     await written;
   });
 
+  it("sends no early progress if the interval is too long for a timer", async () => {
+    const rare = await open({ watches: [all], progressIntervalMs: 2n ** 31n });
+    await rare.next();
+    // A timer that overflows fires after 1 ms, so before the first progress of this later stream.
+    const frequent = await open({ watches: [all], progressIntervalMs: 100n });
+    await frequent.next();
+    await frequent.next();
+    await createClient(KvService, grpc()).put({ key: bytes("k"), value: bytes("x") });
+    expect(show(await rare.next())).toBe("1 at 2: k=x");
+  });
+
   it("ends with Unavailable when the replica stops", async () => {
     const { next } = await open({ watches: [all] });
     await next();

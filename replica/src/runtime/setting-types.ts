@@ -30,7 +30,7 @@ export const count = z.preprocess(
   z.number("give a whole number without a unit, such as 1000").int().nonnegative(),
 );
 /** Longer timers of Node.js fire at once. */
-const TIMER_MAX_MS = 2 ** 31 - 1;
+export const TIMER_MAX_MS = 2 ** 31 - 1;
 export const milliseconds = z.preprocess(
   numberFrom,
   z

@@ -7,6 +7,7 @@ import type { ReplicaConfig } from "./config.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError, type WatchRequest, type WatchRequestTarget, type WatchStream } from "./replica-api.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
+import { TIMER_MAX_MS } from "./setting-types.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 interface WatchDeskParts {
@@ -143,7 +144,7 @@ export class WatchDesk {
 
   #tellProgress(stream: OpenStream, intervalMs: number): void {
     const { clock, machine } = this.#parts;
-    stream.cancelTimer = clock.after(intervalMs, () => {
+    stream.cancelTimer = clock.after(Math.min(intervalMs, TIMER_MAX_MS), () => {
       this.#watches.follow(machine.store);
       if (!this.#isStale) this.#reportProgress(stream);
       this.#tellProgress(stream, intervalMs);
