@@ -36,3 +36,27 @@ it.each([
 ])("a wrong %s is no failure of the store", async (_what, headers) => {
   expect(await counted(headers, wellFormed, true)).toBe("invalid_argument");
 });
+
+it.each([
+  ["application/grpc", true],
+  ["application/grpc", false],
+  ["application/grpc-web", false],
+])("a wrong envelope as %s is no failure of the store (fast path: %s)", async (type, fastPath) => {
+  const cutOff = envelope(wellFormed).subarray(0, -1);
+  const flaggedAsCompressed = envelope(wellFormed).fill(1, 0, 1);
+  for (const body of [cutOff, flaggedAsCompressed]) {
+    expect(await counted({ "content-type": type }, body, fastPath)).toBe("invalid_argument");
+  }
+});
+
+it.each([
+  ["ok", "grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Buffer.alloc(0), "60000"],
+  ["invalid_argument", "grpc.health.v1.Health/Watch", malformed, "60000"],
+  ["deadline_exceeded", "grpc.health.v1.Health/Watch", Buffer.alloc(0), "1"],
+])("a stream of Connect is counted by the code at its end: %s", async (code, method, message, timeout) => {
+  const harness = await startHarness();
+  onTestFinished(() => harness.close());
+  const headers = { "content-type": "application/connect+proto", "connect-timeout-ms": timeout };
+  await rawCall(harness.session(), `/${method}`, headers, envelope(message));
+  expect(/code="(\w+)"\} 1\n/.exec(await harness.scrape())?.[1]).toBe(code);
+});

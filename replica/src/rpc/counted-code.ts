@@ -5,10 +5,11 @@
 import { Code, type ConnectError } from "@connectrpc/connect";
 import type { UniversalServerResponse } from "@connectrpc/connect/protocol";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { envelopeBytes } from "./admission.ts";
 
 const mistake = codeToString(Code.InvalidArgument);
 /** How connect-es describes a malformed request, also with the percent-encoding of gRPC. */
-const malformedPattern = /parse( |%20)binary/;
+const malformedPattern = /parse( |%20)binary|(incomplete|compressed)( |%20)envelope/;
 /** The HTTP statuses for a wrong method and a wrong content type. */
 const mistakeStatuses = new Set([405, 415]);
 
@@ -20,10 +21,19 @@ export function countedCode({ code, rawMessage }: ConnectError): string {
   return counted(codeToString(code), rawMessage);
 }
 
+/** A stream of Connect has the status 200 even if it fails. Its last envelope contains the error. */
+function countedCodeOfEnd(envelope: Uint8Array): string {
+  const text = Buffer.from(envelope).toString("utf8", envelopeBytes);
+  const { error } = JSON.parse(text) as { error?: { code: string } };
+  return error === undefined ? "ok" : counted(error.code, text);
+}
+
 /** For a response in any of the three protocols. `last` is the last chunk of its body. */
 export function countedCodeOfAnswer(answer: UniversalServerResponse, last: Uint8Array | undefined): string {
   const lastText = (): string => Buffer.from(last ?? []).toString();
-  if (answer.header?.get("content-type")?.startsWith("application/grpc")) {
+  const type = answer.header?.get("content-type") ?? "";
+  if (type.startsWith("application/connect+") && last !== undefined) return countedCodeOfEnd(last);
+  if (type.startsWith("application/grpc")) {
     const status = answer.trailer?.get("grpc-status") ?? /grpc-status: ?(\d+)/i.exec(lastText())?.[1];
     if (status === undefined || status === "0") return "ok";
     return counted(codeToString(Number(status)), answer.trailer?.get("grpc-message") ?? lastText());
