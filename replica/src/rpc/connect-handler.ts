@@ -225,6 +225,10 @@ class Exchange {
     } finally {
       this.#worked();
     }
+    // Over HTTP/1.1, connect-es would wait for the rest of the body before it sends a refusal.
+    if (this.request.httpVersionMajor === 1 && universal.status !== 200) {
+      refuseBody(this.request, this.#response);
+    }
     const body = this.#trackedBody(universal);
     if (universal.header !== undefined) this.#addHeaders(universal.header);
     await universalResponseToNodeResponse({ ...universal, body }, this.#response);

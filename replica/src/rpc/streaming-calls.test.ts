@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { request as httpRequest } from "node:http";
 import { PassThrough } from "node:stream";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, createClient, type Transport } from "@connectrpc/connect";
@@ -153,6 +154,19 @@ it("sends the status of streams that end with unread requests, and releases thei
     return status;
   });
   expect(new Set(await Promise.all(calls))).toEqual(new Set([String(Code.Internal)]));
+  await nothingIsOpen();
+});
+
+it.each([
+  [415, { "content-type": "text/plain" }],
+  [501, { "content-type": "application/json", "content-encoding": "unknown" }],
+])("answers %i over HTTP/1.1 without waiting for the body", async (status, headers) => {
+  const url = `${harness.baseUrl}/rstore.v1.KvService/Put`;
+  const request = httpRequest(url, { method: "POST", headers });
+  request.write("{");
+  const [response] = await once(request, "response");
+  request.destroy();
+  expect(response.statusCode).toBe(status);
   await nothingIsOpen();
 });
 
