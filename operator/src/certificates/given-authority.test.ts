@@ -79,7 +79,7 @@ it("stays the same until the Secret changes, and accepts its former certificates
 });
 
 it("works with an authority that signed its own certificate, with and without ca.crt", async () => {
-  for (const ca of [root.cert, ""]) {
+  for (const ca of [root.cert, "", root.cert.replaceAll(" CERT", " TRUSTED CERT")]) {
     const authority = await adoptAuthority({ ...root, ca }, undefined, nowMs);
     const server = await issueServer(authority, ["localhost"], nowMs);
     expect(await isAccepted(server, authority.ca)).toBe(true);

@@ -28,6 +28,7 @@ const sha1Root = issue({ name: "root", key: root.key, digest: "sha1" });
 const sha1Middle = issue({ name: "middle", key: middle.key, issuer: root, digest: "sha1" });
 const sha1Server = issue({ name: "demo", issuer: root, extensions: ofServer, digest: "sha1" });
 const shortRoot = issue({ name: "short", key: rsaKey(1024) });
+const oddServer = issue({ name: "demo", issuer: root, extensions: ofServer, key: rsaKey(2047) });
 const belowShortRoot = issue({ name: "demo", issuer: shortRoot, extensions: ofServer });
 
 function refusal(chain: readonly Issued[], trusted: readonly Issued[], days = 2): string | undefined {
@@ -43,6 +44,7 @@ it.each([
   ["the root in both files", [server, middle, root], [root]],
   ["an expired root beside its successor", [server, middle], [oldRoot, root]],
   ["a root that signed itself with SHA-1", [server, middle], [sha1Root]],
+  ["an RSA key of 2,047 bits", [oddServer], [root]],
   ["its own signature", [selfSigned], [selfSigned]],
   ["the usages of servers and clients", [withUsage("clientAuth,serverAuth")], [root]],
 ])("accepts a certificate with %s", (_, chain, trusted) => {

@@ -4,7 +4,8 @@ import type { Certified } from "./next-certificate.ts";
 import { CLOCKS_DIFFER_MS, parsed, splitCertificates } from "./store-certificates.ts";
 
 const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
-const RSA_MIN_BITS = 2048;
+/** OpenSSL rounds the strength of a key, and so accepts this length as equal to 2,048 bits. */
+const RSA_MIN_BITS = 1963;
 
 type Certificates = readonly X509Certificate[];
 
@@ -38,8 +39,13 @@ export function serverCertificateRefusal(
   }
   const invalid = validityRefusal(own, nowMs);
   if (invalid !== undefined) return `tls.crt ${invalid}`;
-  if (ca === "") return "ca.crt is missing: add the root authority of tls.crt, which clients shall trust";
-  return chainRefusal(own, { sent: certificatesIn(cert), trusted: certificatesIn(ca) }, nowMs);
+  if (ca.trim() === "")
+    return "ca.crt is missing: add the root authority of tls.crt, which clients shall trust";
+  const trusted = certificatesIn(ca);
+  if (trusted.length === 0) {
+    return "ca.crt has only a TRUSTED CERTIFICATE, which many clients can't read: convert it with `openssl x509 -in ca.crt`";
+  }
+  return chainRefusal(own, { sent: certificatesIn(cert), trusted }, nowMs);
 }
 
 function validityRefusal(certificate: X509Certificate, nowMs: number): string | undefined {

@@ -1,6 +1,5 @@
 import { certificateOfKey, firstCertificate } from "@rstore/proto/program/pem-files";
 import type { Certified } from "./next-certificate.ts";
-import { splitCertificates } from "./store-certificates.ts";
 
 /** Checks the files of a user's Secret as replicas and `rstore` do. Returns what is wrong with them. `ca` may be empty. */
 export function filesRefusal({ cert, key, ca }: Certified): string | undefined {
@@ -11,12 +10,9 @@ export function filesRefusal({ cert, key, ca }: Certified): string | undefined {
       key: Buffer.from(key),
       keyFile: "tls.key",
     });
-    if (ca.trim() === "") return undefined;
-    firstCertificate(Buffer.from(ca), "ca.crt");
+    if (ca.trim() !== "") firstCertificate(Buffer.from(ca), "ca.crt");
   } catch (error) {
     return (error as Error).message;
   }
-  return splitCertificates(ca).length > 0
-    ? undefined
-    : "ca.crt has only a TRUSTED CERTIFICATE, which many clients can't read: convert it with `openssl x509 -in ca.crt`";
+  return undefined;
 }
