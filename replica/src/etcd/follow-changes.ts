@@ -19,6 +19,8 @@ export async function* followChanges(
   const close = (): void => stream.close();
   signal.addEventListener("abort", close);
   try {
+    // The caller may have disconnected while its password or token was checked.
+    signal.throwIfAborted();
     for (let output = await stream.next(); output !== undefined; output = await stream.next()) {
       if (output.type === "events") yield* output.events;
     }

@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { unknownKey } from "../guard/tokens.ts";
@@ -6,6 +7,7 @@ import { loginTooNew, permissionDenied, userUnknown } from "../runtime/access-er
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
+import { followChanges } from "./follow-changes.ts";
 import { answerWatches } from "./watch-calls.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -117,4 +119,23 @@ it("a member with a leader cancels a watch whose token has an unknown key, becau
   });
   await expect(refusedWatch(error, 0n)).rejects.toBe(error);
   await expect(refusedWatch(error, 1n, ["has not caught up since its start"])).rejects.toBe(error);
+});
+
+it.each<[string, (parts: EtcdParts, context: never) => AsyncGenerator<unknown>]>([
+  ["watches", (parts, context) => answerWatches(parts, createAsyncIterable([]), context)],
+  [
+    "a lock",
+    ({ api }, context) => followChanges(api, { start: Buffer.from("a"), end: undefined }, 1n, context),
+  ],
+])("closes the stream of %s if the caller disconnects while it is identified", async (_, open) => {
+  const caller = new AbortController();
+  const stream = { next: () => expect.unreachable("this would wait for ever"), close: vi.fn() };
+  const watch = async () => {
+    caller.abort(new Error("disconnected"));
+    return stream;
+  };
+  const context = { signal: caller.signal, callOptions: () => ({}), isJson: true };
+  const responses = open({ api: { watch } } as unknown as EtcdParts, context as never);
+  await expect(responses.next()).rejects.toThrow("disconnected");
+  expect(stream.close).toHaveBeenCalled();
 });

@@ -78,6 +78,8 @@ export async function* answerWatches(
     close();
   };
   try {
+    // The caller may have disconnected while its password or token was checked.
+    signal.throwIfAborted();
     // After a caller has ended its requests, it still receives events.
     const failed = session.take(requests).then(closeIfSpent, (thrown: unknown) => {
       close();
