@@ -10,22 +10,13 @@ vi.mock("./child-command.ts", { spy: true });
 
 const dayMs = 86_400_000;
 
-test("a pause may be longer than the limit of a timer", async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const ended = vi.fn();
-  void pause(100 * dayMs).then(ended);
-  await vi.advanceTimersByTimeAsync(99 * dayMs);
-  expect(ended).not.toHaveBeenCalled();
-  await vi.advanceTimersByTimeAsync(dayMs);
-  expect(ended).toHaveBeenCalled();
-});
-
 test.each([
   ["lease keep-alive 7", 120],
   ["top --interval 30d", 30],
 ])("%s pauses for %i days, and ends at a signal", async (command, days) => {
   const fake = await replica({ lease: { keepAlive: () => ({ ttlMs: [BigInt(360 * dayMs)] }) } });
+  const warned = vi.spyOn(process, "emitWarning");
+  onTestFinished(() => warned.mockRestore());
   const result = runCli(["--endpoints", fake.url, ...command.split(" ")]);
   try {
     await vi.waitFor(() => expect(pause).toHaveBeenCalledWith(days * dayMs, expect.anything()), 20_000);
@@ -33,6 +24,8 @@ test.each([
     vi.mocked(takeSignals).mock.lastCall![0]("SIGINT");
   }
   expect(await result).toMatchObject({ code: 0 });
+  // Node.js warns of each timer that overflows.
+  expect(warned).not.toHaveBeenCalled();
 });
 
 test("the probe of a peer port accepts a timeout beyond the limit of a timer", async () => {
