@@ -230,6 +230,8 @@ class Exchange {
       refuseBody(this.request, this.#response);
     }
     const body = this.#trackedBody(universal);
+    // connect-es would wait for ever for the "drain" of a closed response, and keep the timer of the deadline.
+    this.#response.once("close", () => void body.return(undefined).catch(() => {}));
     if (universal.header !== undefined) this.#addHeaders(universal.header);
     await universalResponseToNodeResponse({ ...universal, body }, this.#response);
   }
