@@ -77,6 +77,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "audit.request": null,
   "request.slow": "problem",
   "request.refused": "problem",
+  "request.declined": "problem",
   "request.failed": "problem",
   "request.unanswered": null,
   "connection.failed": null,

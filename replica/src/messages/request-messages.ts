@@ -86,6 +86,18 @@ export const requestMessages = defineMessages({
     action:
       "Send fewer requests at once, or raise the limit if there is enough memory. `proposalQueueMaxBytes`: the leader's disks are too slow.",
   },
+  "request.declined": {
+    level: "warn",
+    text: "{method} of request {request} was refused: {reason}",
+    fields: {
+      request: "id of the request",
+      method: "service and method, or the plain route",
+      reason: "the message that the caller received",
+    },
+    repeats: { everyMs: 10_000, by: ["method"] },
+    meaning: "The replica can't serve a backup or a snapshot now, for example because its disk has no room.",
+    action: "Follow the advice in the reason.",
+  },
   "request.failed": {
     level: "error",
     text: "{method} failed because of a bug",

@@ -1,7 +1,8 @@
 import { createContextValues, type HandlerContext } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
 import type { Logger } from "../log.ts";
-import { answerCall } from "./call-context.ts";
+import { ReplicaError } from "../runtime/replica-api.ts";
+import { answerCall, reportInternal } from "./call-context.ts";
 import { testLimits } from "./fake-replica.ts";
 
 test("a call that ends because its caller has disconnected is not logged as a bug, but another error is", async () => {
@@ -20,4 +21,12 @@ test("a call that ends because its caller has disconnected is not logged as a bu
   expect(record).not.toHaveBeenCalled();
   await expect(failWith(new TypeError("a bug"))).rejects.toThrow("internal error");
   expect(record).toHaveBeenCalledExactlyOnceWith("request.failed", expect.anything());
+});
+
+test("a refusal that names no limit is logged with its reason", () => {
+  const record = vi.fn();
+  const reason = "the disk has no room";
+  const to = { log: { record } as unknown as Logger, request: undefined };
+  reportInternal(new ReplicaError("limit-exceeded", reason), "Snapshot", to);
+  expect(record).toHaveBeenCalledExactlyOnceWith("request.declined", { method: "Snapshot", reason });
 });

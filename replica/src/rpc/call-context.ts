@@ -72,13 +72,10 @@ export interface ReportTo {
 }
 
 /** Logs refused requests, because operators should know that callers are slowed down. */
-function reportRefusal({ detail }: ReplicaError, method: string, { log, request }: ReportTo): void {
-  log?.record("request.refused", {
-    request: request?.id,
-    method,
-    limit: detail.subject,
-    most: detail.limit,
-  });
+function reportRefusal({ detail, message }: ReplicaError, method: string, { log, request }: ReportTo): void {
+  const call = { request: request?.id, method };
+  if (detail.subject === undefined) log?.record("request.declined", { ...call, reason: message });
+  else log?.record("request.refused", { ...call, limit: detail.subject, most: detail.limit });
 }
 
 /** The error that the caller receives. Internal details are only in the log. */
