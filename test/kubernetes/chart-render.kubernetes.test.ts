@@ -151,6 +151,11 @@ describe("the rendered chart", () => {
     expect(await render("one", values)).toEqual(await render("one", { replicas: 2 }));
   });
 
+  it("runs a single operator without an election if the switch is null, as 0.1.0 does", async () => {
+    const off = await render("one", { leaderElection: { enabled: false } });
+    expect(await render("one", { leaderElection: { enabled: null } })).toEqual(off);
+  });
+
   it("names the sections of monitoring that are null, unless monitoring is off", async () => {
     const sections = { podMonitors: null, rules: null, dashboards: null };
     const refusal = await render("one", { monitoring: { enabled: true, ...sections } }).catch(String);

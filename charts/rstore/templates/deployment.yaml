@@ -1,5 +1,5 @@
-{{- /* Only false ends the election: with null, the schema permits several operators. */ -}}
-{{- $elects := ne (toString .Values.leaderElection.enabled) "false" -}}
+{{- /* Several operators always need the election. The schema refuses false for them, but not null. */ -}}
+{{- $elects := or .Values.leaderElection.enabled (gt (int .Values.replicas) 1) -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
