@@ -230,7 +230,7 @@ class Exchange {
       refuseBody(this.request, this.#response);
     }
     const body = this.#trackedBody(universal);
-    // connect-es would wait for ever for the "drain" of a closed response, and keep the timer of the deadline.
+    // End the method when the caller leaves. connect-es would wait for a "drain" that never comes.
     this.#response.once("close", () => void body.return(undefined).catch(() => {}));
     if (universal.header !== undefined) this.#addHeaders(universal.header);
     await universalResponseToNodeResponse({ ...universal, body }, this.#response);

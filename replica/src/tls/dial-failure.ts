@@ -1,7 +1,7 @@
 import { isWithoutIssuer, reasonOf } from "./tls-acceptor.ts";
 
 interface DialError extends NodeJS.ErrnoException {
-  /** Of a wrong host name: the certificate of the peer. */
+  /** The certificate of the peer, if it is for other hosts. */
   readonly cert?: { readonly subjectaltname?: string };
 }
 
