@@ -52,7 +52,7 @@ it("ends the error of a started stream with a newline, because some callers read
   expect(chunks).toEqual(["a\n", "{}\n"]);
 });
 
-it("keeps no listener after it has waited for the caller", async () => {
+it("does not leak listeners when large parts fill the write buffer", async () => {
   const counts = new Set<number>();
   const { chunks } = await call(async function* (response) {
     for (let part = 0; part < 5; part++) {

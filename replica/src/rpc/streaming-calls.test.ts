@@ -135,7 +135,7 @@ it.each([
   request.close();
 });
 
-it("sends the status of streams that end with unread requests, and releases their places", async () => {
+it("a stream that ends with unread requests sends its status and no longer counts as open", async () => {
   const session = harness.session();
   const calls = Array.from({ length: 40 }, async () => {
     const request = session.request({

@@ -79,7 +79,7 @@ it("names a server without the final dot of its host, which servers in Go refuse
   expect([lookup.mock.lastCall?.[0], ...new Set(names)]).toEqual(["s3.example.", "s3.example"]);
 });
 
-it("says what is wrong with the file of the authority, such as that it is still in base64", async () => {
+it("refuses an AWS_CA_BUNDLE in base64, and names the encoding", async () => {
   const authority = await createTestAuthority();
   onTestFinished(() => authority.close());
   writeFileSync(authority.caFile, readFileSync(authority.caFile, "base64"));
