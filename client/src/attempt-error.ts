@@ -1,8 +1,8 @@
 import { type ErrorDetail, Outcome as WireOutcome, Reason as WireReason } from "@rstore/proto/rstore/v1/kv";
+import { messageOf } from "@rstore/proto/words/is-error";
 import { reasonFromWire } from "@rstore/proto/words/wire-reasons";
 import { withoutOutcome } from "./error-texts.ts";
 import { type ErrorFacts, loginSubject, type Reason, RstoreError } from "./errors.ts";
-import { messageOf } from "./is-error.ts";
 
 /**
  * The failure of one attempt, before the client decides whether to retry. It is internal: callers see RstoreError.

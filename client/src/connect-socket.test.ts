@@ -69,7 +69,7 @@ describe("a client over TLS", () => {
     [
       "that expired",
       () => authority.issue("server", { endsMs: Date.now() - minuteMs }),
-      /its certificate has expired/,
+      /its certificate or an authority of it has expired/,
     ],
     [
       "that is not valid yet",

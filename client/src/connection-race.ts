@@ -1,5 +1,5 @@
+import { connectionFault } from "@rstore/proto/words/connection-failure";
 import { AttemptError, lateLogin } from "./attempt-error.ts";
-import { connectionFault } from "./connection-failure.ts";
 import { connectionSubject } from "./errors.ts";
 import type { Channel, ReplicaConnection } from "./transport.ts";
 

@@ -1,11 +1,11 @@
 import { bodyLengthHeader } from "@rstore/proto/words/body-length";
 import { failoverHeader } from "@rstore/proto/words/failover";
+import { messageOf } from "@rstore/proto/words/is-error";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
-import { messageOf } from "./is-error.ts";
 import { pause } from "./pause.ts";
 import type {
   Channel,

@@ -1,8 +1,8 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
+import { messageOf } from "@rstore/proto/words/is-error";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
-import { messageOf } from "./is-error.ts";
 import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
 import { nextRequestId } from "./request-id.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";

@@ -1,11 +1,11 @@
 import type { Socket } from "node:net";
 import { ClientConnection } from "@rstore/proto/http2/client-connection";
+import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { connectSocket } from "./connect-socket.ts";
-import { connectionFailure } from "./connection-failure.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { PacedChunks } from "./paced-chunks.ts";

@@ -1,5 +1,5 @@
+import { type ConnectionFault, connectionFault } from "@rstore/proto/words/connection-failure";
 import { idText } from "../bytes.ts";
-import { type ConnectionFault, connectionFault } from "../connection-failure.ts";
 import { isConnectionError, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
 
 /** The exit codes of `rstore`, documented in docs/reference/cli.md. */
@@ -80,7 +80,7 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
   "no-issuer": `${authorityAdvice} If that is given, append the intermediate certificates to the certificate file of the replica.`,
   "no-root":
     "append the root certificate to the file in --ca-file: an intermediate one alone is not trusted.",
-  expired: renewalAdvice,
+  expired: `check that --ca-file has the current authority. If it has, ${renewalAdvice}`,
   "not-valid-yet": `check the clock of this host. If it is right, ${renewalAdvice}`,
   "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
 };

@@ -43,7 +43,7 @@ describe("with NODE_TLS_REJECT_UNAUTHORIZED=0 the operator", () => {
   });
 
   it("refuses a certificate of another authority", async () => {
-    await expect(askMember(foreign)).rejects.toThrow(/self.signed|unable to/);
+    await expect(askMember(foreign)).rejects.toThrow("its certificate is not from a trusted authority");
   });
 
   it("refuses an expired certificate", async () => {
@@ -51,6 +51,8 @@ describe("with NODE_TLS_REJECT_UNAUTHORIZED=0 the operator", () => {
   });
 
   it("refuses a certificate for another host", async () => {
-    await expect(askMember(authority, { hosts: ["b.example"] })).rejects.toThrow(/altnames/);
+    await expect(askMember(authority, { hosts: ["b.example"] })).rejects.toThrow(
+      "its certificate is for other hosts: DNS:b.example",
+    );
   });
 });

@@ -1,5 +1,6 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ErrorDetailSchema } from "@rstore/proto/rstore/v1/kv";
+import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import type { Reason } from "@rstore/proto/words/reasons";
 import { reasonFromWire } from "@rstore/proto/words/wire-reasons";
 
@@ -23,10 +24,16 @@ export function replicaCallError(error: unknown, what: string): ReplicaCallError
   const connectError = ConnectError.from(error, Code.Unavailable);
   const [detail] = connectError.findDetails(ErrorDetailSchema);
   const reason = detail && reasonFromWire(detail.reason);
-  return new ReplicaCallError(`${what}: ${connectError.rawMessage}`, reason, {
+  return new ReplicaCallError(`${what}: ${problemOf(connectError)}`, reason, {
     cause: error,
     index: detail?.index ?? 0n,
   });
+}
+
+function problemOf({ cause, rawMessage }: ConnectError): string {
+  return cause instanceof Error
+    ? connectionFailure(cause, { "no-tls": "it does not speak TLS" })
+    : rawMessage;
 }
 
 /** The change names a member that was removed at `index`. Its id can't be used again (A7). */

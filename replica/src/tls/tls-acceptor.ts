@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
+import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Logger } from "../log.ts";
 import { certificateRefused } from "./connection-refusal.ts";
 import type { ServerCertificate } from "./server-certificate.ts";
@@ -96,10 +97,6 @@ export class TlsAcceptor {
   }
 }
 
-/** Errors of OpenSSL for a certificate without its issuer. */
-export const isWithoutIssuer =
-  /^(UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF)|DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED_CERT_IN)/;
-
 /**
  * Explains a code of OpenSSL. The code does not say which certificate of the chain has expired. So this function first
  * checks the dates of the caller's certificate.
@@ -112,7 +109,7 @@ function flawText(code: string, { validFromDate, validToDate }: X509Certificate)
   if (code === "INVALID_PURPOSE") return "it is not issued for clients (extendedKeyUsage)";
   if (code === "UNABLE_TO_GET_ISSUER_CERT")
     return "the port's file of authorities lacks the root certificate";
-  if (!isWithoutIssuer.test(code)) return code;
+  if (!isWithoutIssuer(code)) return code;
   return "it is not from an authority that the port trusts, or comes without its intermediate certificates";
 }
 

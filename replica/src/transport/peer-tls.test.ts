@@ -157,6 +157,11 @@ describe("members that require TLS", () => {
     ["a foreign certificate", {}, /its certificate is not from an authority in --peer-tls-ca-file/],
     ["an expired certificate", { issue: { endsMs: Date.now() - 1_000 } }, /its certificate .* has expired/],
     [
+      "a certificate that begins later",
+      { issue: { startsMs: Date.now() + 3_600_000 } },
+      /clock of this replica is late/,
+    ],
+    [
       "a certificate for another host",
       { issue: { hosts: ["b.example"] } },
       /its certificate is for other hosts: DNS:b.example/,

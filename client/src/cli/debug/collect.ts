@@ -1,7 +1,7 @@
+import { messageOf } from "@rstore/proto/words/is-error";
 import { idText } from "../../bytes.ts";
 import { Client } from "../../client.ts";
 import { diagnose } from "../../diagnose.ts";
-import { messageOf } from "../../is-error.ts";
 import type { Member, MemberList, TlsOptions } from "../../types.ts";
 import type { Identity } from "../context.ts";
 import { knownMembers } from "../known-members.ts";

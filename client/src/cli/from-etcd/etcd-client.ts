@@ -11,7 +11,7 @@ import {
   type WatchRequestSchema,
   type WatchResponse,
 } from "@rstore/proto/etcd/rpc";
-import { connectionFailure } from "../../connection-failure.ts";
+import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";

@@ -1,4 +1,4 @@
-import { connectionFailure, connectionFault } from "../../../connection-failure.ts";
+import { connectionFailure, connectionFault } from "@rstore/proto/words/connection-failure";
 import { silentServer } from "./s3-attempts.ts";
 
 /** Describes an answer that did not come from an S3 server, or that a proxy has cut short. */

@@ -7,6 +7,8 @@ const faultsByCode = {
   DEPTH_ZERO_SELF_SIGNED_CERT: "untrusted",
   SELF_SIGNED_CERT_IN_CHAIN: "untrusted",
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: "untrusted",
+  // A trusted authority has the name of the issuer, but another key.
+  CERT_SIGNATURE_FAILURE: "untrusted",
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: "no-issuer",
   UNABLE_TO_GET_ISSUER_CERT: "no-root",
   CERT_HAS_EXPIRED: "expired",
@@ -15,6 +17,9 @@ const faultsByCode = {
 } as const;
 
 export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
+
+/** Replaces texts that are written for the users of a client, for a caller with other settings. */
+export type OwnWords = Readonly<Partial<Record<ConnectionFault | "no-tls" | "no-http2", string>>>;
 
 /** OpenSSL takes the first bytes of a plain answer for a record of TLS. */
 const notTls = /wrong version number|packet length too long|http request/i;
@@ -37,12 +42,18 @@ export function connectionFault(error: unknown): ConnectionFault | undefined {
   return faultsByCode[code] ?? connectionFault(error.cause);
 }
 
+/** Whether a code of OpenSSL means that no chain leads from a certificate to a trusted root. */
+export function isWithoutIssuer(code: string): boolean {
+  return ["untrusted", "no-issuer", "no-root"].includes(faultsByCode[code as keyof typeof faultsByCode]);
+}
+
 /** Says why a connection failed. Errors of TLS are explained, because those of OpenSSL name neither cause nor remedy. */
-export function connectionFailure(error: Error): string {
+export function connectionFailure(error: Error, own: OwnWords = {}): string {
   // A host name with several addresses fails with one error per address, and an empty message of its own.
   if ("errors" in error && Array.isArray(error.errors)) return error.errors.map(messageOf).join(", ");
   const { message, cert } = error as SystemError;
   const fault = connectionFault(error);
+  if (fault !== undefined && own[fault] !== undefined) return own[fault];
   if (fault === "no-issuer")
     return "its certificate is not from a trusted authority, or comes without the intermediate certificates";
   if (fault === "no-root")
@@ -50,7 +61,8 @@ export function connectionFailure(error: Error): string {
   // After a semicolon, Node.js advises one of its own options.
   if (fault === "untrusted")
     return `its certificate is not from a trusted authority (${message.split(";")[0]})`;
-  if (fault === "expired") return "its certificate has expired";
+  // OpenSSL does not say which certificate of the chain it means.
+  if (fault === "expired") return "its certificate or an authority of it has expired";
   if (fault === "not-valid-yet") return "its certificate is not valid yet, or the clock here is late";
   if (fault === "other-hosts") {
     return `its certificate is for other hosts: ${cert?.subjectaltname || "none"}`;
@@ -62,13 +74,13 @@ export function connectionFailure(error: Error): string {
   if (/unsuitable certificate purpose/.test(message))
     return "its certificate does not permit server authentication";
   if (message === notHttp2 || /alert no application protocol/.test(message))
-    return `${notHttp2}; is it an rstore client port?`;
+    return own["no-http2"] ?? `${notHttp2}; is it an rstore client port?`;
   if (/alert certificate expired/.test(message))
     return "it refuses the client certificate, which has expired";
   if (refusesClient.test(message))
     return "it requires a certificate from its clients, and got none that it trusts";
   if (/key values mismatch/.test(message)) return "the private key does not belong to the certificate";
-  if (notTls.test(message)) return "it does not speak TLS: use an http URL";
+  if (notTls.test(message)) return own["no-tls"] ?? "it does not speak TLS: use an http URL";
   const reason = openSslReason.exec(message)?.[1];
   return reason === undefined ? message : `TLS error: ${reason}`;
 }

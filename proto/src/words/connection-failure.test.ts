@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
-import { connectionFailure } from "./connection-failure.ts";
+import { connectionFailure, isWithoutIssuer } from "./connection-failure.ts";
 
 test.each([
   ["ssl3_read_bytes:tlsv13 alert certificate required:rec_layer_s3.c:918", "requires a certificate"],
@@ -18,6 +18,12 @@ test.each([
   ["ssl3_get_record:wrong version number", "use an http URL"],
 ])("explains the error of OpenSSL %s", (message, expected) => {
   expect(connectionFailure(new Error(message))).toContain(expected);
+});
+
+test("an authority that was made again under its old name is not trusted", () => {
+  const error = Object.assign(new Error("certificate signature failure"), { code: "CERT_SIGNATURE_FAILURE" });
+  expect(connectionFailure(error)).toContain("not from a trusted authority");
+  expect(isWithoutIssuer(error.code)).toBe(true);
 });
 
 test("names missing intermediate certificates as a cause", () => {
@@ -54,7 +60,10 @@ test.each([
     'new AggregateError([new Error("refused ::1"), new Error("refused 127.0.0.1")])',
     "refused ::1, refused 127.0.0.1",
   ],
-  ['Object.assign(new Error(), { code: "CERT_HAS_EXPIRED" })', "its certificate has expired"],
+  [
+    'Object.assign(new Error(), { code: "CERT_HAS_EXPIRED" })',
+    "its certificate or an authority of it has expired",
+  ],
 ])("explains an error from another realm, as those of Node.js are in Jest (%#)", (source, expected) => {
   expect(connectionFailure(runInNewContext(source))).toBe(expected);
 });
