@@ -22,8 +22,8 @@ export async function adoptAuthority(
 ): Promise<Certified> {
   const unreadable = filesRefusal(given);
   if (unreadable !== undefined) throw new AuthorityError(unreadable);
-  const chain = certificatesIn(given.cert);
-  const roots = certificatesIn(given.ca).filter((cert) => isIssuedBy(cert, cert));
+  const chain = normalizedCertificates(given.cert);
+  const roots = normalizedCertificates(given.ca).filter((cert) => isIssuedBy(cert, cert));
   const [authority] = chain;
   if (authority === undefined) throw new AuthorityError("tls.crt is no certificate in PEM format");
   const key = createPrivateKey(given.key).export({ type: "pkcs8", format: "pem" }).toString();
@@ -76,6 +76,6 @@ function checkChain(chain: readonly string[], roots: readonly string[], nowMs: n
 }
 
 /** In the form that Node.js gives them, so that they can be compared. */
-function certificatesIn(pem: string): readonly string[] {
+function normalizedCertificates(pem: string): readonly string[] {
   return splitCertificates(pem).map((cert) => new X509Certificate(cert).toString());
 }

@@ -41,11 +41,11 @@ export function serverCertificateRefusal(
   if (invalid !== undefined) return `tls.crt ${invalid}`;
   if (ca.trim() === "")
     return "ca.crt is missing: add the root authority of tls.crt, which clients shall trust";
-  const trusted = certificatesIn(ca);
+  const trusted = parseCertificates(ca);
   if (trusted.length === 0) {
     return "ca.crt has only a TRUSTED CERTIFICATE, which many clients can't read: convert it with `openssl x509 -in ca.crt`";
   }
-  return chainRefusal(own, { sent: certificatesIn(cert), trusted }, nowMs);
+  return chainRefusal(own, { sent: parseCertificates(cert), trusted }, nowMs);
 }
 
 function validityRefusal(certificate: X509Certificate, nowMs: number): string | undefined {
@@ -104,6 +104,6 @@ function isSelfSigned(certificate: X509Certificate): boolean {
   return certificate.issuer === certificate.subject && certificate.verify(certificate.publicKey);
 }
 
-function certificatesIn(pem: string): Certificates {
+function parseCertificates(pem: string): Certificates {
   return splitCertificates(pem).flatMap((one) => parsed(one) ?? []);
 }
