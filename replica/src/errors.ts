@@ -18,12 +18,21 @@ export const exitCodes = {
 
 export type FatalReason = Exclude<keyof typeof exitCodes, "ok">;
 
+/** Keeps the advice for a member of a running cluster apart, because a recovery needs other advice. */
+export interface Advised {
+  readonly problem: string;
+  readonly advice: string;
+}
+
 /** The replica cannot continue. Nothing is retried in the same process. */
 export class FatalError extends Error {
   readonly reason: FatalReason;
+  /** The message without its separate advice. */
+  readonly problem: string;
 
-  constructor(reason: FatalReason, message: string, options?: { cause?: unknown }) {
-    super(message, options);
+  constructor(reason: FatalReason, message: string | Advised, options?: { cause?: unknown }) {
+    super(typeof message === "string" ? message : `${message.problem}. ${message.advice}`, options);
+    this.problem = typeof message === "string" ? message : message.problem;
     this.name = "FatalError";
     this.reason = reason;
   }

@@ -8,7 +8,6 @@ import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { layoutOf } from "../storage/layout.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
-import { CORRUPT_LOG_ADVICE } from "../storage/open-raft.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
@@ -102,12 +101,12 @@ export class Survivor {
 }
 
 function recoveryError(dataDir: string, cause: FatalError): FatalError {
+  const isDamage = cause.reason === "corruptLog" || cause.reason === "corruptStore";
+  const text = isDamage
+    ? `${cause.problem}. Leave this folder out, and restore a backup if no other is left`
+    : cause.message;
   // A recovery may read several disks, and an error about damage names only a part, such as log/.
-  let message = cause.message.includes(dataDir) ? cause.message : `${dataDir}: ${cause.message}`;
-  if (cause.reason === "corruptLog" || cause.reason === "corruptStore") {
-    const damage = message.replace(CORRUPT_LOG_ADVICE, "");
-    message = `${damage}. Leave this folder out, and restore a backup if no other is left`;
-  }
+  const message = text.includes(dataDir) ? text : `${dataDir}: ${text}`;
   return new FatalError(cause.reason, message, { cause });
 }
 

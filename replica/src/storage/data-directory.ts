@@ -333,9 +333,9 @@ function wrongCluster(own: bigint | undefined, asked: bigint): StorageError {
   return new StorageError("wrongCluster", `this data directory ${belongs}, not to ${formatId(asked)}`);
 }
 
-function storeTooOld({ gate, options }: OpenContext, applied: bigint, base: bigint): FatalError {
-  const what = `store/ ends at index ${applied}, but the log begins after ${base}: store/ may be an old copy`;
+function storeTooOld({ gate }: OpenContext, applied: bigint, base: bigint): FatalError {
+  const problem = `store/ ends at index ${applied}, but the log begins after ${base}: store/ may be an old copy`;
   const advice =
     "Remove store/ (not log/ or raft/) and start again; the replica then fetches the store from another member";
-  return gate.raise("corruptStore", options.keepsDamaged === true ? what : `${what}. ${advice}`);
+  return gate.raise("corruptStore", { problem, advice });
 }

@@ -1,4 +1,4 @@
-import { FatalError, type FatalReason } from "../errors.ts";
+import { type Advised, FatalError, type FatalReason } from "../errors.ts";
 import { isDenied } from "./io-error.ts";
 
 /** Wrong permissions are no failure of the disk, and no bug. */
@@ -29,7 +29,7 @@ export class FatalGate {
   }
 
   /** Returns the error to throw or reject with. */
-  raise(reason: FatalReason, message: string, cause?: unknown): FatalError {
+  raise(reason: FatalReason, message: string | Advised, cause?: unknown): FatalError {
     if (this.#failure) return this.#failure;
     const error = isDenied(cause) ? deniedError(cause) : new FatalError(reason, message, { cause });
     if (this.#armed) {

@@ -1,5 +1,5 @@
 import { assert } from "../assert.ts";
-import { FatalError } from "../errors.ts";
+import { type Advised, FatalError } from "../errors.ts";
 import type { MemberId } from "../raft/types.ts";
 import { Environment, type EnvironmentName } from "./environment.ts";
 import type { FatalGate } from "./fatal-gate.ts";
@@ -77,13 +77,13 @@ export function openEnvironment(
 }
 
 /** A damaged log may lack acknowledged entries, so this member must not continue (B7). */
-export const CORRUPT_LOG_ADVICE =
-  ". Entries that this member acknowledged may be lost, so it must not vote again. If the others are a " +
+const CORRUPT_LOG_ADVICE =
+  "Entries that this member acknowledged may be lost, so it must not vote again. If the others are a " +
   "majority, replace it with an empty member. Otherwise keep its data, and recover from an intact disk or " +
   "restore a backup";
 
-export function corruptLogMessage(folder: string, what: string): string {
-  return `${folder} is damaged: ${what}${CORRUPT_LOG_ADVICE}`;
+export function corruptLogMessage(folder: string, what: string): Advised {
+  return { problem: `${folder} is damaged: ${what}`, advice: CORRUPT_LOG_ADVICE };
 }
 
 function corruptStoreMessage(what: string): string {
