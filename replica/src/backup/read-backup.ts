@@ -117,12 +117,13 @@ function* leases({ leases: held }: StateReads): Generator<BackupPart> {
 async function* changes(cursor: HistoryCursor, pace: Pace, signal: AbortSignal): AsyncGenerator<BackupPart> {
   const packer = new ChangePacker(2 * PART_BYTES);
   for (let isMore = true; isMore; ) {
+    // An abort closes the cursor.
+    signal.throwIfAborted();
     isMore = pace.work(() =>
       cursor.step((main, sub, record) => packer.add(main, sub, record.subarray(contentOffsetOf(record)))),
     );
     const data = packer.length >= PART_BYTES || (!isMore && packer.length > 0) ? packer.take() : undefined;
     await pace.rest(signal);
-    signal.throwIfAborted();
     if (data !== undefined) yield { type: "changes", data };
   }
   yield { type: "end", changes: packer.count };

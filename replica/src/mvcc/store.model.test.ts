@@ -339,6 +339,7 @@ test("a store with random flushes, compaction steps and restarts behaves like a 
         } else {
           checkRead(store, model, step);
         }
+        expect(store.crossCheck.step(() => false)).toEqual({ kind: "passed" });
         expect(store.totalKeys).toBe(model.at(model.revision).size);
         expect(store.revision).toBe(BigInt(model.revision));
       }

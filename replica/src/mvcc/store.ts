@@ -11,6 +11,7 @@ import type {
   PutChange,
 } from "./changes.ts";
 import { CompactionProgress } from "./compaction-progress.ts";
+import { CrossCheck } from "./cross-check.ts";
 import { firstKeys, type LiveKey, previousValues } from "./deleted-keys.ts";
 import type { EventVisitor } from "./event-run.ts";
 import { RollingHash, xxh32 } from "./hash.ts";
@@ -22,8 +23,9 @@ import { DELETE_MAX_KEYS, STATE_CACHE_MAX_BYTES } from "./limits.ts";
 import { decodeHistoryMeta, EMPTY_HISTORY, encodeHistoryMeta, HISTORY_META_KEY } from "./meta.ts";
 import type { FrozenBatch, Overlay } from "./overlay.ts";
 import { readRange, scanEnd } from "./range.ts";
-import { decodeEvent, decodeState, type EventRecord, eventKey } from "./records.ts";
+import { decodeEvent, decodeState, type EventRecord } from "./records.ts";
 import type { KeySlot } from "./slot-cache.ts";
+import { StateFilter } from "./state-filter.ts";
 import type { StepBudget } from "./step-budget.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep, RevisionRefusal } from "./types.ts";
 
@@ -48,6 +50,7 @@ export interface StoreOptions {
  */
 export class Store {
   readonly leaseKeys: LeaseKeys;
+  readonly crossCheck: CrossCheck;
   readonly #records: HistoryRecords;
   readonly #hash: RollingHash;
   #revision: number;
@@ -76,6 +79,11 @@ export class Store {
     this.#open = meta.open;
     this.#isOpenHidden = meta.open !== undefined;
     this.leaseKeys = new LeaseKeys(this.overlay);
+    this.crossCheck = new CrossCheck(this.#records, () => ({
+      revision: this.#open?.main ?? this.#revision,
+      compacted: this.#compaction.through,
+      liveKeys: this.#liveKeys,
+    }));
   }
 
   /** The revision of the newest change. */
@@ -227,6 +235,7 @@ export class Store {
   }
 
   #bury({ key, state }: LiveKey): void {
+    this.crossCheck.deleting(key, state);
     const { lease } = state;
     const tombstone = new KeyState(this.#nextRevision(), DELETED, chainAfter(state));
     this.#append(this.#records.slot(key), tombstone, key, NO_BYTES);
@@ -312,18 +321,10 @@ export class Store {
     this.overlay.visitEvents(from, (main, sub, record) => main <= newest && visit(main, sub, record));
   }
 
-  /**
-   * Whether the state at `revision` needs a change, which is not after it. Changes that were replaced by then are not
-   * needed. Those of a key that has changed since may be, so they count.
-   */
-  countsAt(revision: number, { main, sub }: Revision, record: Uint8Array): boolean {
-    const key = eventKey(record);
-    // A long scan must not replace the cached states of the keys in use.
-    const newest = this.overlay.get("cur", key) ?? this.overlay.get("idx", key);
-    if (newest === undefined) return false;
-    const state = decodeState(newest);
-    if (state.main > revision) return true;
-    return state.main === main && state.sub === sub && !state.deleted;
+  /** Selects the changes that lead to the state at the present revision. */
+  stateFilter(): StateFilter {
+    // Each change of an open revision may have added a key.
+    return new StateFilter(this.#records, this.#revision, this.#liveKeys - (this.#open?.sub ?? 0));
   }
 
   /** The key's value before a change; undefined if the key did not exist or that value is compacted. */

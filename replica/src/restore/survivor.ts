@@ -12,6 +12,7 @@ import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
 const READ_MAX_BYTES = 4 * 1024 * 1024;
+const WHOLE_TABLE = { maxRecords: Number.POSITIVE_INFINITY, maxBytes: Number.POSITIVE_INFINITY };
 
 /**
  * The disk of a member whose cluster has lost its majority for good. All entries of its log count, also those whose
@@ -27,12 +28,13 @@ export class Survivor {
     this.applier = applier;
   }
 
-  /** Throws a FatalError if the directory is in use, or has no data of a member. */
+  /** Throws a FatalError if the directory is in use, is damaged, or has no data of a member. */
   static async open(dataDir: string, failed: (error: FatalError) => void): Promise<Survivor> {
     if (!(await hasData(dataDir))) {
       throw new FatalError("wrongDirectory", `${dataDir} has no data of a replica`);
     }
-    const options = { randomBytes, decodeConfiguration, onFatal: failed, keepsDamaged: true };
+    const onFatal = (error: FatalError): void => failed(recoveryError(dataDir, error));
+    const options = { randomBytes, decodeConfiguration, onFatal, keepsDamaged: true };
     const directory = await openDataDirectory(dataDir, options).catch((cause: unknown) => {
       throw cause instanceof FatalError ? recoveryError(dataDir, cause) : cause;
     });
@@ -55,12 +57,21 @@ export class Survivor {
         comparedAfter: directory.log.lastIndex(),
       });
       const survivor = new Survivor(directory, applier);
+      survivor.#verifyStore();
       survivor.#applyLog();
       return survivor;
     } catch (error) {
       await directory.close();
       throw error;
     }
+  }
+
+  /** Damage must show before a person chooses this disk and gives up the others (B7). */
+  #verifyStore(): void {
+    const { store } = this.#directory;
+    while (!store.scrubStep(WHOLE_TABLE).passed);
+    const check = this.applier.store.crossCheck.step(() => false);
+    if (check.kind === "damaged") throw store.damaged(check.what);
   }
 
   #applyLog(): void {

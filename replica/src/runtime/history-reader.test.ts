@@ -1,7 +1,7 @@
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { describe, expect, it } from "vitest";
 import { bytesFromText, textFromBytes } from "../mvcc/bytes.ts";
-import { decodeEvent } from "../mvcc/records.ts";
+import { decodeEvent, encodeRevKey } from "../mvcc/records.ts";
 import { type AdoptedChange, Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import { HistoryReader } from "./history-reader.ts";
@@ -9,6 +9,16 @@ import { HistoryReader } from "./history-reader.ts";
 const BUDGET = { maxRecords: 1_000_000, maxBytes: 1_000_000_000 };
 const EVERYTHING = { start: new Uint8Array(0), end: new Uint8Array(0) };
 const limits = { backupStepMaxKeys: 3, backupStepMaxBytes: 200 };
+
+function putOf(key: string, value = "") {
+  return {
+    key: bytesFromText(key),
+    value: bytesFromText(value),
+    lease: 0n,
+    previous: false,
+    expectedModRevision: undefined,
+  };
+}
 
 /** A store that changes at random. History is removed only while nobody holds it. */
 class Source {
@@ -33,9 +43,7 @@ class Source {
   }
 
   #put(): void {
-    const key = bytesFromText(`k${this.below(9)}`);
-    const value = bytesFromText(`${this.store.revision}`.repeat(this.below(20)));
-    this.store.put({ key, value, lease: 0n, previous: false, expectedModRevision: undefined });
+    this.store.put(putOf(`k${this.below(9)}`, `${this.store.revision}`.repeat(this.below(20))));
   }
 
   #delete(): void {
@@ -132,6 +140,11 @@ describe("the history that a backup reads while the store changes", () => {
       const state = stateOf(restored);
       restored.raiseRevision(reached + 1000n);
       restored.compact(reached + 1000n, true);
+      for (const { crossCheck } of [source.store, restored])
+        expect(
+          crossCheck.step(() => false),
+          `seed ${seed}`,
+        ).toEqual({ kind: "passed" });
       while (restored.compactStep(BUDGET));
       expect(stateOf(restored)).toEqual(state);
       expect(restored.totalKeys).toBe(state.length);
@@ -141,6 +154,36 @@ describe("the history that a backup reads while the store changes", () => {
       );
       expect([...backend.scan("idx", { start: new Uint8Array(0), end: undefined })]).toHaveLength(0);
     }
+  });
+
+  it.each([
+    ["a key is missing", "cur", false, /is damaged \(it lacks 1 of its \d+ keys\): use another member/],
+    ["a value is missing", "rev", false, /lacks 1 of/],
+    ["a key is outdated", "cur", true, /older than one of its changes/],
+  ] as const)("is refused if %s on the disk (B7)", (_, table, isOutdated, message) => {
+    for (let seed = 1; seed <= 50; seed++) {
+      const source = new Source(seed);
+      const { store, backend } = source;
+      while (store.revision < 40n) source.change();
+      const put = putOf("other");
+      store.put(put);
+      const value = isOutdated ? store.overlay.get("cur", put.key)!.slice() : undefined;
+      store.put(put);
+      const key = table === "cur" ? put.key : encodeRevKey(Number(store.revision), 0);
+      backend.write([...store.freeze().writes, { table, key, value }]);
+      store.release();
+      expect(() => read(source, 0n), `seed ${seed}`).toThrow(message);
+      expect(() => new HistoryReader({ machine: source, isFull: () => false, limits }, 0n)).toThrow(message);
+    }
+  });
+
+  it("does not expect the keys of a revision that is still open", () => {
+    const source = new Source(1);
+    source.store.put(putOf("a"));
+    source.store.openRevision();
+    source.store.put(putOf("b"));
+    source.store.hideOpenRevision();
+    expect(read(source, 0n)).toHaveLength(1);
   });
 
   it("is refused when changes after the revision were removed", () => {

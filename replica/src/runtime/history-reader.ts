@@ -1,4 +1,5 @@
 import type { Revision } from "../mvcc/history.ts";
+import type { StateFilter } from "../mvcc/state-filter.ts";
 import { StepMeter } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
 import { storageRefusal } from "./lifecycle-errors.ts";
@@ -16,6 +17,13 @@ interface HistoryReaderParts {
   readonly limits: Pick<RuntimeLimits, "backupStepMaxKeys" | "backupStepMaxBytes">;
 }
 
+/** Later readers are refused at once. A caller retries for ever as long as each attempt makes progress. */
+const damagedStores = new WeakMap<Store, string>();
+
+function damageRefusal(damage: string): ReplicaError {
+  return new ReplicaError("not-ready", `the store of this member is damaged (${damage}): use another member`);
+}
+
 /**
  * Reads the changes after a revision. For the whole state it reads all changes that the store has, without those that a
  * later one has replaced.
@@ -24,23 +32,27 @@ export class HistoryReader implements HistoryCursor {
   readonly revision: bigint;
   readonly #parts: HistoryReaderParts;
   readonly #store: Store;
-  readonly #isWhole: boolean;
+  /** Only for the whole state. */
+  readonly #filter: StateFilter | undefined;
   readonly #release: () => void;
   #next: Revision;
   /** Whether the member may have removed history that this reader needs. */
   #isEnded = false;
 
-  /** Throws ReplicaError compacted or future-revision. */
+  /** Throws ReplicaError compacted, future-revision or not-ready. */
   constructor(parts: HistoryReaderParts, after: bigint) {
     const { store } = parts.machine;
+    const damage = damagedStores.get(store);
+    if (damage !== undefined) throw damageRefusal(damage);
     this.#parts = parts;
     this.#store = store;
-    this.#isWhole = after === 0n;
+    const isWhole = after === 0n;
+    this.#filter = isWhole ? store.stateFilter() : undefined;
     this.revision = store.revision;
     if (after > store.revision) throw revisionRefusalError({ reason: "future", revision: store.revision });
-    this.#next = this.#isWhole ? { main: 0, sub: 0 } : { main: Number(after) + 1, sub: 0 };
+    this.#next = isWhole ? { main: 0, sub: 0 } : { main: Number(after) + 1, sub: 0 };
     const { main, sub } = store.changesLeftFrom;
-    if (!this.#isWhole && (main > this.#next.main || (main === this.#next.main && sub > 0))) {
+    if (!isWhole && (main > this.#next.main || (main === this.#next.main && sub > 0))) {
       throw revisionRefusalError({ reason: "compacted", compactedRevision: store.compactedRevision });
     }
     this.#release = parts.machine.holdHistory(() => {
@@ -69,16 +81,21 @@ export class HistoryReader implements HistoryCursor {
         isMore = true;
         return false;
       }
-      const counts = !this.#isWhole || this.#store.countsAt(through, { main, sub }, record);
+      const counts = this.#filter?.selects({ main, sub }, record) ?? true;
       meter.spend(counts ? record.length : 0);
       if (counts) visit(main, sub, record);
       return true;
     });
-    if (!isMore) this.#next = { main: through + 1, sub: 0 };
-    return isMore;
+    if (isMore) return true;
+    this.#next = { main: through + 1, sub: 0 };
+    const damage = this.#filter?.damage;
+    if (damage === undefined) return false;
+    damagedStores.set(this.#store, damage);
+    throw damageRefusal(damage);
   }
 
   close(): void {
+    this.#isEnded = true;
     this.#release();
   }
 

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
+import { Store } from "../mvcc/store.ts";
+import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import { Housekeeping } from "./housekeeping.ts";
 import { limits } from "./limits.ts";
 import { noMetrics } from "./runtime-metrics.ts";
@@ -27,7 +29,8 @@ function idleParts(change: object): Parts {
   return {
     isLeader: () => true,
     snapshotSender: { tick: () => {}, pinnedIndex: () => undefined },
-    machine: { durableAppliedIndex: 0n, endHistoryHolds: () => {} },
+    clock: { nowMs: () => 0 },
+    machine: { store: new Store(new MemoryBackend()), durableAppliedIndex: 0n, endHistoryHolds: () => {} },
     compactor: { tick: () => {} },
     clusterVersion: { applied: 1, tick: () => {} },
     status: () => statusWith({ id: 2n, match: 8n }, { id: 3n, match: 9n }),
@@ -74,7 +77,7 @@ test("a member keeps no history for backups when its disk gets low", async () =>
   const ended: string[] = [];
   for (const state of ["ok", "low", "full"]) {
     const disk = { check: async () => {}, report: { state } };
-    const machine = { durableAppliedIndex: 0n, endHistoryHolds: () => void ended.push(state) };
+    const machine = { ...idleParts({}).machine, endHistoryHolds: () => void ended.push(state) };
     await handOversUntil(0, { disk, machine });
   }
   expect(ended).toEqual(["low", "full"]);
@@ -147,7 +150,7 @@ test("the log keeps less on a disk with little space, and a margin of large entr
     store: { scrubStep: () => ({ records: 0, bytes: 0, passed: false }) },
     snapshots: { storeLeaksPages: false },
   };
-  const machine = { durableAppliedIndex: 990n };
+  const machine = { ...idleParts({}).machine, durableAppliedIndex: 990n };
   const keeping = async (logRetainedBytes: number, isTight: boolean): Promise<bigint | undefined> => {
     const disk = { check: async () => {}, report: { state: "ok", isTight } };
     const config = { logRetainedEntries: 20_000, logRetainedBytes, electionTimeoutMs };

@@ -1,5 +1,6 @@
 import type { Entry } from "../raft/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
+import type { Clock } from "./clock.ts";
 import type { ClusterVersion } from "./cluster-version.ts";
 import type { Compactor } from "./compactor.ts";
 import type { DiskWatch } from "./disk-watch.ts";
@@ -11,6 +12,7 @@ import type { StateMachine } from "./state-machine.ts";
 import { StoreRenewal } from "./store-renewal.ts";
 
 interface HousekeepingParts extends StallCheckParts {
+  readonly clock: Clock;
   readonly directory: DataDirectory;
   readonly disk: DiskWatch;
   readonly machine: StateMachine;
@@ -86,9 +88,18 @@ export class Housekeeping {
       const { records, passed } = directory.store.scrubStep(bounds);
       metrics.scrubbedRecords.increment(records);
       if (passed) metrics.scrubPasses.increment();
+      this.#crossCheck();
     } catch (error) {
       failed(error);
     }
+  }
+
+  #crossCheck(): void {
+    const { clock, directory, limits, machine } = this.#parts;
+    const endMs = clock.nowMs() + limits.crossCheckMaxMs;
+    const isSpent = (records: number): boolean => records >= limits.scrubMaxRecords || clock.nowMs() >= endMs;
+    const step = machine.store.crossCheck.step(isSpent);
+    if (step.kind === "damaged") throw directory.store.damaged(step.what);
   }
 
   /**

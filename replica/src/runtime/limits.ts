@@ -54,6 +54,8 @@ export const limits = {
   /** Records of the store that are verified in one step. */
   scrubMaxRecords: 500,
   scrubMaxBytes: 512 * 1024,
+  /** A step that compares records also ends after this time, because each comparison may have to wait for the disk. */
+  crossCheckMaxMs: 2,
   /** On a disk with little space, the log keeps this fraction of its bytes. */
   tightLogShare: 8,
   /**

@@ -17,7 +17,10 @@ export async function copyRecords(
   const release = from.use();
   const view = from.view();
   try {
-    for (const name of tables) {
+    // Read in the same turn as the view, so that both belong to one commit.
+    const counts = tables.map((name) => from.table(name).entryCount);
+    for (const [i, name] of tables.entries()) {
+      let copied = 0;
       let start: Uint8Array | undefined = new Uint8Array();
       while (start !== undefined) {
         const records: (readonly [Buffer, Buffer])[] = [];
@@ -39,7 +42,10 @@ export async function copyRecords(
         }
         proceed();
         start = next;
+        copied += records.length;
       }
+      // The copy would look intact without the records of pages that damage has cut off from their tree.
+      if (copied !== counts[i]) throw from.damaged(`${name} has ${copied} records instead of ${counts[i]}`);
     }
   } finally {
     view.close();

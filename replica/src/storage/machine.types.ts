@@ -11,7 +11,7 @@ export interface Machine {
    */
   openTables(file: string, tables: readonly string[]): TableEngine;
   /** Flushes a data file after a crash, and checks whether it can be mapped safely. */
-  checkDataFile(file: string, options: { readonly walk: boolean }): FileCheck | Promise<FileCheck>;
+  checkDataFile(file: string, options: FileCheckOptions): FileCheck | Promise<FileCheck>;
   /**
    * Locks the directory until the returned function is called or the process ends. Throws FatalError directoryLocked.
    */
@@ -118,4 +118,13 @@ export interface EngineTable {
   remove(key: Uint8Array): void;
   /** Removes all records. Later changes of the same batch are kept. */
   clear(): void;
+}
+
+export interface FileCheckOptions {
+  /** Whether all pages are read. */
+  readonly walk: boolean;
+  /** The file need not survive a crash, so it is not flushed. */
+  readonly isTemporary?: boolean;
+  /** Called between the steps of a walk. May throw to end it. */
+  readonly proceed?: () => void;
 }

@@ -42,7 +42,10 @@ async function findDamage(context: OpenContext): Promise<string | undefined> {
   const mark = await files.readFile(layout.damageMark);
   if (mark !== undefined) return `damage was found: ${mark}`;
   const starts = Number((await files.readFile(layout.startsMark)) ?? 0);
-  const check = await checkFile(context, !(starts < walkAfterStarts));
+  const check = await checkFile(
+    context,
+    context.options.keepsDamaged === true || !(starts < walkAfterStarts),
+  );
   if (check.kind === "damaged") return check.what;
   if (check.kind === "good") {
     await files.writeFile(layout.startsMark, `${starts < walkAfterStarts ? starts + 1 : 1}`);

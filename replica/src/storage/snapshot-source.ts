@@ -86,7 +86,7 @@ export class LocalSnapshots implements SnapshotSource {
       await files.makeFolder(folder);
       step("snapshot: begin");
       await this.#copy(environment, file);
-      this.#proceed();
+      await this.#verifyCopy(environment, file);
       step("snapshot: copied");
       const meta = await readStoreMeta(this.#context, file);
       assert(meta, "a snapshot of a store to which nothing was applied");
@@ -146,6 +146,14 @@ export class LocalSnapshots implements SnapshotSource {
       await new Promise<void>((resolve) => void after(1, resolve));
       this.#proceed();
     }
+  }
+
+  /** Only a file that does not change can be checked for missing records. The copy lacks those that the store lacks. */
+  async #verifyCopy(environment: Environment, file: string): Promise<void> {
+    const proceed = (): void => this.#proceed();
+    const check = await this.#context.machine.checkDataFile(file, { walk: true, isTemporary: true, proceed });
+    proceed();
+    if (check.kind === "damaged") throw environment.damaged(`in a copy of it, ${check.what}`);
   }
 
   read(snapshotId: string, offset: number): AsyncIterable<SnapshotChunk> | undefined {

@@ -72,7 +72,7 @@ export class StoreBackend implements DurableStore {
     try {
       return this.#environment.table(table).get(key);
     } catch (cause) {
-      throw this.#damaged(`a key of ${table} cannot be read`, cause);
+      throw this.damaged(`a key of ${table} cannot be read`, cause);
     }
   }
 
@@ -89,16 +89,21 @@ export class StoreBackend implements DurableStore {
       try {
         return what();
       } catch (cause) {
-        throw this.#damaged(`a range of ${table} cannot be read`, cause);
+        throw this.damaged(`a range of ${table} cannot be read`, cause);
       }
     };
     const records = read(() => this.#environment.table(table).range(range));
     try {
-      for (;;) {
+      for (let last: Buffer | undefined; ; ) {
         const next = read(() => records.next());
         if (next.done) return;
         const [key, record] = next.value;
-        yield [key, this.#verify(table, key, record)];
+        const value = this.#verify(table, key, record);
+        // After a lost write, a page may have intact records of another part of the table.
+        if (last !== undefined && key.compare(last) !== (reverse ? -1 : 1))
+          throw this.damaged(`the records of ${table} are out of order`);
+        last = key;
+        yield [key, value];
       }
     } finally {
       records.return?.();
@@ -163,10 +168,10 @@ export class StoreBackend implements DurableStore {
       const value = record.subarray(checksumBytes);
       if (record.readUInt32LE(0) === checksumOf(table, key, value)) return value;
     }
-    throw this.#damaged(`a record of ${table} does not match its checksum`);
+    throw this.damaged(`a record of ${table} does not match its checksum`);
   }
 
-  #damaged(what: string, cause?: unknown): Error {
+  damaged(what: string, cause?: unknown): Error {
     return cause instanceof FatalError ? cause : this.#environment.damaged(what, cause);
   }
 }

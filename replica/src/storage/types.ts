@@ -73,6 +73,8 @@ export interface DurableLog extends LogStorage {
 export interface DurableStore extends KvBackend {
   /** Verifies the next records. Throws FatalError corruptStore on damage. */
   scrubStep(limits: ScrubLimits): ScrubProgress;
+  /** Reports damage that a reader has found, which ends the process. Returns the error to throw. */
+  damaged(what: string): Error;
 }
 
 export interface ScrubLimits {
@@ -265,7 +267,7 @@ export interface OpenOptions {
   readonly onFatal: (error: FatalError) => void;
   /**
    * Whether a damaged store stays where it is, and the directory can't be opened. By default the store is set aside, because
-   * a replica gets a new one.
+   * a replica gets a new one. All pages of a store that is kept are checked first.
    */
   readonly keepsDamaged?: boolean;
   /** A longer commit ends the process. Default 30,000. */

@@ -1,5 +1,10 @@
 import { FatalError } from "@rstore/replica/internal/errors";
-import type { FileCheck, Machine, TableEngine } from "@rstore/replica/internal/storage/machine.types";
+import type {
+  FileCheck,
+  FileCheckOptions,
+  Machine,
+  TableEngine,
+} from "@rstore/replica/internal/storage/machine.types";
 import type { Life } from "../cluster/types.ts";
 import { ProcessIsOver } from "./disk-calls.ts";
 import { FileSystemError } from "./folder-tree.ts";
@@ -38,17 +43,19 @@ export class SimMachine implements Machine {
     return new SimTableEngine({ ...this.#parts, path, file }, names);
   }
 
-  checkDataFile(path: string, { walk }: { readonly walk: boolean }): FileCheck {
+  checkDataFile(path: string, { walk, isTemporary = false }: FileCheckOptions): FileCheck {
     const { state, changed } = this.#parts;
     this.#enter();
     if (state.tree.find(path) === undefined) return { kind: "missing" };
     const file = state.tree.file(path);
-    if (state.takeFlushFault(state.partOf(path))) {
-      file.flushFailed(file.beginFlush());
-      throw new FileSystemError("EIO", "i/o error, fdatasync");
+    if (!isTemporary) {
+      if (state.takeFlushFault(state.partOf(path))) {
+        file.flushFailed(file.beginFlush());
+        throw new FileSystemError("EIO", "i/o error, fdatasync");
+      }
+      file.flushed();
+      changed();
     }
-    file.flushed();
-    changed();
     state.checkRead(state.partOf(path));
     if (file.size === 0) return { kind: "empty" };
     const what = findDamage(file, walk);

@@ -1,6 +1,6 @@
 import { closeSync, fdatasyncSync, fstatSync, openSync, readSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
-import type { FileCheck } from "../machine.types.ts";
+import type { FileCheck, FileCheckOptions } from "../machine.types.ts";
 import { findTreeDamage, type PageFile, type TreeRoot } from "./lmdb-tree.ts";
 
 /*
@@ -63,7 +63,7 @@ function newestMeta(file: number): MetaPage | undefined {
  * mapped. An intact file may be shorter than its meta page states if its last pages are free. In that case, or with
  * `walk`, all trees are searched for missing or damaged pages. Probes are answered meanwhile.
  */
-export async function checkDataFile(path: string, options: { readonly walk: boolean }): Promise<FileCheck> {
+export async function checkDataFile(path: string, options: FileCheckOptions): Promise<FileCheck> {
   let file: number;
   try {
     file = openSync(path, "r+");
@@ -72,22 +72,23 @@ export async function checkDataFile(path: string, options: { readonly walk: bool
     throw error;
   }
   try {
-    fdatasyncSync(file);
+    if (options.isTemporary !== true) fdatasyncSync(file);
     const { size } = fstatSync(file);
     if (size === 0) return { kind: "empty" };
     const meta = newestMeta(file);
     if (!meta) return { kind: "damaged", what: "a meta page of the data file is invalid" };
     const short = size < Number(meta.lastPage + 1n) * meta.pageBytes;
     if (!short && !options.walk) return { kind: "good" };
-    const what = await inSteps(findTreeDamage(pagesOf(file, size, meta), meta.trees));
+    const what = await inSteps(findTreeDamage(pagesOf(file, size, meta), meta.trees), options.proceed);
     return what === undefined ? { kind: "good" } : { kind: "damaged", what };
   } finally {
     closeSync(file);
   }
 }
 
-async function inSteps<T>(walk: Generator<undefined, T>): Promise<T> {
+async function inSteps<T>(walk: Generator<undefined, T>, proceed?: () => void): Promise<T> {
   for (let pages = 1; ; pages++) {
+    proceed?.();
     const step = walk.next();
     if (step.done) return step.value;
     if (pages % PAGES_AT_ONCE === 0) await setImmediate();

@@ -6,6 +6,8 @@ export interface TreeRoot {
   readonly depth: number;
   /** Whether keys are in bytewise order. Keys of the free list are integers in native byte order. */
   readonly bytewise: boolean;
+  /** The number of records that LMDB has counted. Only those of tables are compared. */
+  readonly records?: number;
 }
 
 export interface PageFile {
@@ -38,10 +40,17 @@ interface Node {
 
 class TreeDamage extends Error {}
 
+interface OpenTree extends TreeRoot {
+  foundRecords: number;
+}
+
 interface OpenPage {
+  readonly tree: OpenTree;
   readonly page: bigint;
   readonly depth: number;
-  readonly bytewise: boolean;
+  /** The keys that the parents assign to this page: from `start`, and below `end`. */
+  readonly start?: Buffer | undefined;
+  readonly end?: Buffer | undefined;
 }
 
 /**
@@ -56,28 +65,54 @@ export function* findTreeDamage(
   const pages = new PageMap(file);
   const freeLists: Buffer[] = [];
   const open: OpenPage[] = [];
-  const enter = ({ root, depth, bytewise }: TreeRoot): void => {
-    if (root !== noPage) open.push({ page: root, depth, bytewise });
+  const trees: OpenTree[] = [];
+  const enter = (root: TreeRoot): void => {
+    const tree = { ...root, foundRecords: 0 };
+    trees.push(tree);
+    if (tree.root !== noPage) open.push({ tree, page: tree.root, depth: tree.depth });
   };
   try {
     roots.forEach(enter);
     for (let next = open.pop(); next; next = open.pop()) {
-      const { page, depth, bytewise } = next;
+      const { tree, page, depth } = next;
       pages.use(page, 1n);
       yield;
-      for (const node of readNodes(file, next)) {
-        if (depth > 1) open.push({ ...next, page: childOf(node), depth: depth - 1 });
-        else if (node.flags & subTreeFlag) enter(subTreeOf(page, node, bytewise));
+      const nodes = readNodes(file, next);
+      if (depth > 1) {
+        open.push(...childrenOf(next, nodes));
+        continue;
+      }
+      tree.foundRecords += nodes.length;
+      for (const node of nodes) {
+        if (node.flags & subTreeFlag) enter(subTreeOf(page, node, tree.bytewise));
         else if (node.flags & bigDataFlag) yield* readOverflow(file, pages, node);
-        if (depth === 1 && !bytewise) freeLists.push(contentsOf(file, node));
+        if (!tree.bytewise) freeLists.push(contentsOf(file, node));
       }
     }
+    trees.forEach(checkCount);
     for (const list of freeLists) checkFreeList(list, pages);
   } catch (error) {
     if (error instanceof TreeDamage) return error.message;
     throw error;
   }
   return undefined;
+}
+
+/** The first key of a branch page is not stored, because it covers everything below the second. */
+function childrenOf({ tree, depth, start, end }: OpenPage, nodes: readonly Node[]): OpenPage[] {
+  return nodes.map((node, i) => ({
+    tree,
+    page: childOf(node),
+    depth: depth - 1,
+    start: i === 0 ? start : node.key,
+    end: nodes[i + 1]?.key ?? end,
+  }));
+}
+
+/** A page that is outdated, or whose header has lost a bit, may look intact and still lack records. */
+function checkCount({ records, foundRecords }: OpenTree): void {
+  if (records !== undefined && records !== foundRecords)
+    throw new TreeDamage(`a table has ${foundRecords} records instead of ${records}`);
 }
 
 /**
@@ -171,12 +206,18 @@ function readNodes(file: PageFile, at: OpenPage): Node[] {
   if (headerBytes + free > file.pageBytes || count === 0)
     throw new TreeDamage(`page ${page} has an invalid header`);
   const nodes = Array.from({ length: count }, (_, i) => readNode(bytes, page, i, depth > 1));
-  // The first key of a branch page is not stored, because it covers everything below the second.
-  const compare = at.bytewise ? Buffer.compare : compareIntegers;
-  for (let i = depth > 1 ? 2 : 1; i < count; i++) {
-    if (compare(nodes[i - 1]!.key, nodes[i]!.key) >= 0) throw new TreeDamage(`page ${page} is out of order`);
-  }
+  const keys = nodes.slice(depth > 1 ? 1 : 0).map(({ key }) => key);
+  if (!isInOrder(keys, at)) throw new TreeDamage(`page ${page} is out of order`);
   return nodes;
+}
+
+function isInOrder(keys: readonly Buffer[], { tree, start, end }: OpenPage): boolean {
+  const compare = tree.bytewise ? Buffer.compare : compareIntegers;
+  if (start !== undefined && keys.length > 0 && compare(start, keys[0]!) > 0) return false;
+  return keys.every((key, i) => {
+    const next = keys[i + 1] ?? end;
+    return next === undefined || compare(key, next) < 0;
+  });
 }
 
 /** Keys of the free list are transaction numbers. */
@@ -210,7 +251,8 @@ function childOf({ low, high, flags }: Node): bigint {
 
 function subTreeOf(page: bigint, { data }: Node, bytewise: boolean): TreeRoot {
   if (data.byteLength !== treeRecordBytes) throw new TreeDamage(`page ${page} has an invalid tree record`);
-  return { root: data.readBigUInt64LE(40), depth: data.readUInt16LE(6), bytewise };
+  const records = Number(data.readBigUInt64LE(32));
+  return { root: data.readBigUInt64LE(40), depth: data.readUInt16LE(6), bytewise, records };
 }
 
 function overflowOf({ data }: Node): [first: bigint, count: bigint] {

@@ -1,0 +1,91 @@
+import { compareBytes, NO_BYTES } from "./bytes.ts";
+import type { KeyState, Revision } from "./history.ts";
+import type { HistoryRecords } from "./history-records.ts";
+import { decodeEventState, decodeRevKey, decodeState, eventKey } from "./records.ts";
+
+const tables = ["cur", "idx", "rev"] as const;
+
+export type CrossCheckStep =
+  | { readonly kind: "continues" | "passed" }
+  | { readonly kind: "damaged"; readonly what: string };
+
+interface StoreCounters {
+  /** The revision of the newest change, which may be open. */
+  readonly revision: number;
+  readonly compacted: number;
+  readonly liveKeys: number;
+}
+
+/**
+ * Checks that the states of keys and their events agree. A checksum shows that a record is intact, but not that it is
+ * missing or outdated, as after a lost write or a flipped bit in the header of a page (B7). The store may change
+ * between steps.
+ */
+export class CrossCheck {
+  readonly #records: HistoryRecords;
+  readonly #counters: () => StoreCounters;
+  #table = 0;
+  #start: Uint8Array = NO_BYTES;
+  /** The revision at which this pass began, and how many of the keys that existed then it has not found yet. */
+  #pass: { readonly revision: number; unseenKeys: number } | undefined;
+
+  constructor(records: HistoryRecords, counters: () => StoreCounters) {
+    this.#records = records;
+    this.#counters = counters;
+  }
+
+  /** Checks at least one record, and continues until `isSpent` or the end of a pass. The next step then begins a new pass. */
+  step(isSpent: (records: number) => boolean): CrossCheckStep {
+    const { revision, compacted, liveKeys } = this.#counters();
+    this.#pass ??= { revision, unseenKeys: liveKeys };
+    let records = 0;
+    for (; this.#table < tables.length; this.#table++) {
+      const table = tables[this.#table]!;
+      for (const [key, record] of this.#records.overlay.scan(table, { start: this.#start, end: undefined })) {
+        if (records > 0 && isSpent(records)) {
+          this.#start = key;
+          return { kind: "continues" };
+        }
+        records++;
+        const what =
+          table === "rev"
+            ? this.#checkEvent(decodeRevKey(key), record, compacted)
+            : this.#checkState(decodeState(record));
+        if (what !== undefined) return { kind: "damaged", what };
+      }
+      this.#start = NO_BYTES;
+    }
+    this.#table = 0;
+    this.#pass = undefined;
+    return { kind: "passed" };
+  }
+
+  /** Must be called before a key is deleted, because the pass may not have reached it yet. */
+  deleting(key: Uint8Array, state: KeyState): void {
+    if (tables[this.#table] === "cur" && compareBytes(key, this.#start) >= 0) this.#count(state);
+  }
+
+  #count({ deleted, create }: KeyState): void {
+    if (this.#pass !== undefined && !deleted && create <= this.#pass.revision) this.#pass.unseenKeys--;
+  }
+
+  #checkState(state: KeyState): string | undefined {
+    this.#count(state);
+    return this.#checkExists(state);
+  }
+
+  #checkExists({ main, sub }: Revision): string | undefined {
+    return this.#records.overlay.event(main, sub) ? undefined : `a change of revision ${main} is missing`;
+  }
+
+  #checkEvent({ main, sub }: Revision, record: Uint8Array, compacted: number): string | undefined {
+    const newest = this.#records.newestState(eventKey(record));
+    // A snapshot of etcd may lack a tombstone. The value before it then outlives its key on every member, and is no damage.
+    const needsKey = main > compacted || this.#pass!.unseenKeys > 0;
+    if (newest === undefined ? needsKey : newest.main < main)
+      return `a key that revision ${main} changed is missing or outdated`;
+    const { previousMain, previousSub } = decodeEventState(main, sub, record);
+    const isKept = previousMain > compacted;
+    return isKept ? this.#checkExists({ main: previousMain, sub: previousSub }) : undefined;
+  }
+}

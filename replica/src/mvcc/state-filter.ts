@@ -1,0 +1,57 @@
+import type { Revision } from "./history.ts";
+import type { HistoryRecords } from "./history-records.ts";
+import { decodeEventState, eventKey } from "./records.ts";
+
+/** If more keys change during one read, some count twice. Missing keys may then go unnoticed. */
+const CHANGED_MAX_KEYS = 100_000;
+
+/**
+ * Selects the changes that lead to the state at a revision, and counts the keys of that state. It must see all changes up
+ * to the revision in order. The store may change meanwhile, but must not remove history.
+ */
+export class StateFilter {
+  readonly #records: HistoryRecords;
+  readonly #revision: number;
+  readonly #expectedKeys: number;
+  /** For each counted key that has changed after the revision, the position of its last selected change. */
+  readonly #counted = new Set<string>();
+  #keys = 0;
+  #isOutdated = false;
+
+  /** @param expectedKeys at least this many keys exist at the revision */
+  constructor(records: HistoryRecords, revision: number, expectedKeys: number) {
+    this.#records = records;
+    this.#revision = revision;
+    this.#expectedKeys = expectedKeys;
+  }
+
+  /** A change that was replaced by the revision is not needed. Any change of a key that has changed since may be. */
+  selects({ main, sub }: Revision, record: Uint8Array): boolean {
+    // A long scan must not replace the cached states of the keys in use.
+    const newest = this.#records.newestState(eventKey(record));
+    if (newest === undefined) return false;
+    if (newest.main > this.#revision) {
+      this.#countChanged(main, sub, record);
+      return true;
+    }
+    if (newest.main < main) this.#isOutdated = true;
+    const isLive = newest.main === main && newest.sub === sub && !newest.deleted;
+    if (isLive) this.#keys++;
+    return isLive;
+  }
+
+  /** After the last change: why the selected ones are not the whole state. Only a damaged store has a reason (B7). */
+  get damage(): string | undefined {
+    if (this.#isOutdated) return "a key is older than one of its changes";
+    const missing = this.#expectedKeys - this.#keys;
+    return missing > 0 ? `it lacks ${missing} of its ${this.#expectedKeys} keys` : undefined;
+  }
+
+  #countChanged(main: number, sub: number, record: Uint8Array): void {
+    const { previousMain, previousSub, deleted } = decodeEventState(main, sub, record);
+    if (this.#counted.delete(`${previousMain}.${previousSub}`)) this.#keys--;
+    if (deleted) return;
+    this.#keys++;
+    if (this.#counted.size < CHANGED_MAX_KEYS) this.#counted.add(`${main}.${sub}`);
+  }
+}

@@ -1,0 +1,79 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import type { FatalError } from "../errors.ts";
+import { checkDataFile } from "./system/lmdb-file.ts";
+import { openTest, put, removeFolder, seed, temporaryFolder } from "./testing/fixtures.ts";
+import { hideRecord } from "./testing/hide-record.ts";
+import { leakPage } from "./testing/leak-page.ts";
+
+const pageBytes = 4096;
+const row = (i: number) => put(`row ${1000 + i}`, `value of ${1000 + i}`.padEnd(200), "idx");
+
+let folder: string;
+let file: string;
+
+beforeEach(async () => {
+  folder = temporaryFolder();
+  file = join(folder, "store", "data.mdb");
+  const directory = await openTest(folder);
+  await seed(directory, 5, 5);
+  await directory.store.commit(Array.from({ length: 200 }, (_, i) => row(i)));
+  await directory.close();
+});
+
+afterEach(() => removeFolder(folder));
+
+async function openForTest() {
+  const fatal: FatalError[] = [];
+  const directory = await openTest(folder, { fatal });
+  onTestFinished(() => directory.close());
+  return { directory, fatal };
+}
+
+/** Gives a page the records of another one, as if it had held them before a lost write. */
+function misplace(from: number, to: number): void {
+  const bytes = readFileSync(file);
+  const pageOf = (i: number) => Math.floor(bytes.indexOf(`value of ${1000 + i}`) / pageBytes) * pageBytes;
+  // A page begins with its own number.
+  bytes.copy(bytes, pageOf(to) + 8, pageOf(from) + 8, pageOf(from) + pageBytes);
+  writeFileSync(file, bytes);
+}
+
+test.each(["leaf", "branch"] as const)(
+  "a store that lacks records because of a %s page passes no snapshot to other members (B7)",
+  async (kind) => {
+    hideRecord(file, "row 1", kind);
+    const { directory, fatal } = await openForTest();
+    await expect(directory.snapshots.create()).rejects.toThrow(/has \d+ records instead of 200/);
+    expect(fatal).toMatchObject([{ reason: "corruptStore" }]);
+  },
+);
+
+test("commits during a copy record by record don't count as damage", async () => {
+  leakPage(file);
+  const { directory, fatal } = await openForTest();
+  for (let round = 0, next = 200; round < 5; round++) {
+    const before = directory.snapshots.current();
+    const created = directory.snapshots.create();
+    while (directory.snapshots.current() === before) await directory.store.commit([row(next++)]);
+    await created;
+  }
+  expect([directory.snapshots.storeLeaksPages, fatal]).toEqual([true, []]);
+});
+
+test.each([
+  ["earlier", 50, 100, false],
+  ["later", 100, 50, true],
+])(
+  "a page with %s records of its table is found by a walk and by a read (B7)",
+  async (_, from, to, reverse) => {
+    misplace(from, to);
+    expect(await checkDataFile(file, { walk: true })).toMatchObject({
+      what: expect.stringContaining("out of order"),
+    });
+    const { directory } = await openForTest();
+    const everything = { start: new Uint8Array(), end: undefined, reverse };
+    expect(() => [...directory.store.scan("idx", everything)]).toThrow("out of order");
+  },
+);
