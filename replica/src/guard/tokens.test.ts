@@ -1,3 +1,4 @@
+import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { expect, it } from "vitest";
 import type { AccessState } from "../apply/access-state.ts";
@@ -20,5 +21,59 @@ it("a token that is still in base64 is refused for its form, and not as an ended
   await expect(new Tokens().verify(btoa("e30.e30.c2ln"), {} as AccessState)).rejects.toMatchObject({
     message: expect.stringContaining("it is not a JSON Web Token"),
     reason: "unauthenticated",
+  });
+});
+
+type KeyPair = Record<"publicKey" | "privateKey", KeyObject>;
+
+const newPair = (): KeyPair => generateKeyPairSync("ec", { namedCurve: "P-256" });
+const signer = newPair();
+const jwkOf = ({ publicKey }: KeyPair) => publicKey.export({ format: "jwk" });
+const own = jwkOf(signer);
+const other = jwkOf(newPair());
+
+/** Signs without jose, which refuses to create some of these tokens. */
+function verifyWith(keys: readonly object[], { header = {}, claims = {}, pair = signer } = {}) {
+  const issuer = { issuer: "https://issuer.example", audience: "rstore", keys: JSON.stringify({ keys }) };
+  const payload = { iss: issuer.issuer, aud: "rstore", sub: "web", exp: Date.now() / 1000 + 3600, ...claims };
+  const signed = [{ alg: "ES256", ...header }, payload]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+    .join(".");
+  const signature = sign("sha256", Buffer.from(signed), { key: pair.privateKey, dsaEncoding: "ieee-p1363" });
+  const rules = { issuer: () => issuer } as unknown as AccessState;
+  return new Tokens().verify(`${signed}.${signature.toString("base64url")}`, rules);
+}
+
+it("a token is accepted if the key set lists its key twice", async () => {
+  const key = { ...own, kid: "a" };
+  expect(await verifyWith([key, key], { header: { kid: "a" } })).toMatchObject({ user: "web" });
+});
+
+it("a token without a key id is accepted if any key of its issuer has signed it", async () => {
+  expect(await verifyWith([other, own])).toMatchObject({ user: "web" });
+  expect(await verifyWith([own, other])).toMatchObject({ user: "web" });
+});
+
+const short = generateKeyPairSync("rsa", { modulusLength: 1024 });
+const byShort = { header: { alg: "RS256" }, pair: short };
+
+it.each([
+  ["another key", [other], {}, "its signature matches no stored key"],
+  ["none of several keys", [other, other], {}, "its signature matches no stored key"],
+  ["several keys and a past expiry", [other, own, other], { claims: { exp: 1 } }, "it has expired"],
+  ["several keys and another audience", [other, own], { claims: { aud: "x" } }, "for the audience"],
+  ["a short key", [jwkOf(short)], byShort, "2048 bits"],
+  ["one of several short keys", [jwkOf(short), jwkOf(short)], byShort, "2048 bits"],
+  ["a damaged key", [{ ...own, x: "abcd" }], {}, "can't be used"],
+  ["a shared secret", [own], { header: { alg: "HS256" } }, "algorithm"],
+  ["no expiry", [own], { claims: { exp: undefined } }, 'claim "exp" is missing'],
+  ["no issuer", [own], { claims: { iss: undefined } }, 'claim "iss" is missing'],
+  ["a time as text", [own], { claims: { nbf: "1" } }, 'claim "nbf" is invalid'],
+  ["a number as its subject", [own], { claims: { sub: 7 } }, 'claim "sub" is invalid'],
+])("the refusal of a token names the cause: %s", async (_what, keys, token, cause) => {
+  await expect(verifyWith(keys, token)).rejects.toMatchObject({
+    reason: "unauthenticated",
+    outcome: "not-applied",
+    message: expect.stringContaining(cause),
   });
 });

@@ -1,4 +1,13 @@
-import { createLocalJWKSet, decodeJwt, errors, type JSONWebKeySet, jwtVerify, SignJWT } from "jose";
+import {
+  createLocalJWKSet,
+  decodeJwt,
+  errors,
+  type JSONWebKeySet,
+  type JWTVerifyOptions,
+  type JWTVerifyResult,
+  jwtVerify,
+  SignJWT,
+} from "jose";
 import type { Issuer } from "../apply/access-change.ts";
 import type { AccessState } from "../apply/access-state.ts";
 import { loginEnded, tokenRefused } from "../runtime/access-errors.ts";
@@ -14,6 +23,8 @@ const TOKEN_TTL_MS = 24 * 60 * 60 * 1000;
 export const CLOCK_TOLERANCE_SECONDS = 60;
 
 const VERIFIED_MAX = 10_000;
+
+type KeySet = ReturnType<typeof createLocalJWKSet>;
 
 /** A token that was verified. */
 export interface VerifiedToken {
@@ -32,7 +43,7 @@ export interface VerifiedToken {
 export class Tokens {
   /** By token, the oldest first. */
   readonly #verified = new Map<string, VerifiedToken>();
-  readonly #keySets = new WeakMap<Issuer, ReturnType<typeof createLocalJWKSet>>();
+  readonly #keySets = new WeakMap<Issuer, KeySet>();
 
   async create(user: string, sinceRevision: number, key: Uint8Array): Promise<Login> {
     const token = await new SignJWT({ since: sinceRevision })
@@ -68,7 +79,8 @@ export class Tokens {
   async #verify(token: string, rules: AccessState): Promise<VerifiedToken> {
     try {
       const { iss } = decodeJwt(token);
-      if (typeof iss !== "string" || iss === OWN) return await verifyOwn(token, rules.tokenKey);
+      if (typeof iss !== "string") throw tokenRefused('its claim "iss" is missing or invalid');
+      if (iss === OWN) return await verifyOwn(token, rules.tokenKey);
       const issuer = rules.issuer(iss);
       if (issuer === undefined) throw tokenRefused(`its issuer ${shown(iss)} is unknown; ${ADVICE}`);
       return await this.#verifyForeign(token, issuer);
@@ -89,27 +101,71 @@ export class Tokens {
       this.#keySets.set(issuer, keys);
     }
     try {
-      const { payload } = await jwtVerify(token, keys, {
+      const { payload } = await verifyByAnyKey(token, keys, {
         issuer: issuer.issuer,
         audience: issuer.audience,
         clockTolerance: CLOCK_TOLERANCE_SECONDS,
         requiredClaims: ["sub", "exp"],
       });
+      // jose checks only that the subject is present.
+      if (typeof payload.sub !== "string")
+        throw tokenRefused('its claim "sub" is invalid: it must be a string');
       const expiresMs = payload.exp! * 1000;
-      return { user: payload.sub!, sinceRevision: undefined, expiresMs, verifiedBy: issuer };
+      return { user: payload.sub, sinceRevision: undefined, expiresMs, verifiedBy: issuer };
     } catch (thrown) {
       if (thrown instanceof errors.JWKSNoMatchingKey) throw unknownKey(issuer);
-      if (thrown instanceof errors.JWTExpired) throw tokenRefused("it has expired");
-      if (thrown instanceof errors.JWTClaimValidationFailed && thrown.claim === "aud") {
-        throw tokenRefused(`it must be for the audience ${shown(issuer.audience)}`);
-      }
-      if (thrown instanceof errors.JWTClaimValidationFailed && thrown.claim === "nbf") {
-        throw tokenRefused("it is not valid yet: compare the clocks of its issuer and the replica");
-      }
-      if (thrown instanceof errors.JOSEError) throw tokenRefused("it is not valid");
-      throw thrown;
+      throw tokenRefused(whyRefused(thrown, issuer));
     }
   }
+}
+
+/** Several keys match if the token has no key id, or if the set lists a key twice. jose does not try them by itself. */
+async function verifyByAnyKey(
+  token: string,
+  keys: KeySet,
+  options: JWTVerifyOptions,
+): Promise<JWTVerifyResult> {
+  try {
+    return await jwtVerify(token, keys, options);
+  } catch (thrown) {
+    if (!(thrown instanceof errors.JWKSMultipleMatchingKeys)) throw thrown;
+    let failure: unknown = new errors.JWSSignatureVerificationFailed();
+    for await (const key of thrown) {
+      try {
+        return await jwtVerify(token, key, options);
+      } catch (error) {
+        if (isUnusableKey(error)) failure = error;
+        else if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error;
+      }
+    }
+    throw failure;
+  }
+}
+
+/** jose throws a TypeError for a short key, and Web Crypto a DOMException for a damaged one. */
+function isUnusableKey(thrown: unknown): thrown is Error {
+  return thrown instanceof TypeError || thrown instanceof DOMException;
+}
+
+/** Throws an error again if neither the token nor the keys have caused it. */
+function whyRefused(thrown: unknown, { audience }: Issuer): string {
+  if (thrown instanceof errors.JWTExpired) return "it has expired";
+  if (thrown instanceof errors.JWTClaimValidationFailed) {
+    const { claim, reason } = thrown;
+    if (claim === "aud") return `it must be for the audience ${shown(audience)}`;
+    if (claim === "nbf" && reason === "check_failed") {
+      return "it is not valid yet: compare the clocks of its issuer and the replica";
+    }
+    return `its claim ${shown(claim)} is ${reason === "missing" ? "missing" : "invalid"}`;
+  }
+  if (thrown instanceof errors.JWSSignatureVerificationFailed)
+    return "its signature matches no stored key of its issuer";
+  if (thrown instanceof errors.JOSENotSupported) {
+    return "its algorithm or another header is not supported; use an algorithm with a public key, such as RS256 or ES256";
+  }
+  if (thrown instanceof errors.JOSEError) return "it is not valid";
+  if (isUnusableKey(thrown)) return `a stored key of its issuer can't be used: ${thrown.message}`;
+  throw thrown;
 }
 
 async function verifyOwn(token: string, key: Uint8Array): Promise<VerifiedToken> {
