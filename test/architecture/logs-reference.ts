@@ -58,6 +58,10 @@ collector in the cluster. Requests and responses contain the trace context in th
 Context. If a request has this header, its caller decides whether it is traced. \`--trace-sample-ratio\` applies to all other
 requests.
 
+Give the whole URL, such as \`http://collector:4318/v1/traces\`. Write headers as \`NAME=VALUE,NAME=VALUE\`. For a collector with a
+private authority, name its file in \`OTEL_EXPORTER_OTLP_CERTIFICATE\`. The service is always named \`rstore\`:
+\`OTEL_SERVICE_NAME\` and \`OTEL_RESOURCE_ATTRIBUTES\` are ignored.
+
 | span | duration | parent |
 | --- | --- | --- |
 | \`rstore put\`, … | a call of the client library, including its retries | the span that is active at the call |
