@@ -23,6 +23,8 @@ interface ReplicaEventsOptions {
   readonly write: WriteLine;
   /** The lowest level that is written. */
   readonly level: MessageLevel | "trace" | "silent";
+  /** Messages that are written at any level. */
+  readonly alwaysWritten?: readonly MessageId[];
   readonly nowMs?: () => number;
   readonly wallMs?: () => number;
 }

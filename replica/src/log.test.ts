@@ -66,3 +66,18 @@ describe("a log whose reader has stopped", () => {
     expect(lines.at(-1)).toContain("stopping: last");
   }, 30_000);
 });
+
+it.each([
+  ["warn", true, ["audit.request", "peer.access", "replica.lines.lost"]],
+  ["silent", true, ["audit.request", "peer.access", "replica.lines.lost"]],
+  ["silent", false, []],
+] as const)("a log of level %s with the audit log %s writes %j", (level, hasAuditLog, ids) => {
+  const disk = outputOnFullDisk();
+  disk.isFull = false;
+  const log = createLogger({ level, format: "json", name: "a", hasAuditLog });
+  log.record("replica.stopping", { why: "signal" });
+  log.record("audit.request", { request: "1", user: "ada", action: "put", keys: "k", answer: "ok" });
+  log.record("peer.access", { action: "set-password" });
+  log.record("replica.lines.lost", { lines: 1 });
+  expect(disk.text.match(/(?<="msgId":")[^"]+/g) ?? []).toEqual(ids);
+});

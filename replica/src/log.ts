@@ -15,7 +15,11 @@ interface LoggerOptions {
   readonly level: LogLevel;
   readonly format: LogFormat;
   readonly name: string;
+  readonly hasAuditLog?: boolean;
 }
+
+/** The audit log, and the lines that report what it lacks. The level of the log must not hide them. */
+const auditTrail = ["audit.request", "peer.access", "replica.lines.lost"] as const;
 
 /** Writes JSON lines to standard output, or readable lines on a terminal. `msgId` identifies the message. It never throws. */
 export function createLogger(options: LoggerOptions): ReplicaEvents {
@@ -31,9 +35,11 @@ export function createLogger(options: LoggerOptions): ReplicaEvents {
     : (line: string) => line;
   const write = openStandardOutput((lines) => events.record("replica.lines.lost", { lines }));
   const destination: DestinationStream = { write: (line) => write(format(line)) };
-  const log = pino({ level: options.level, base, timestamp: pino.stdTimeFunctions.isoTime }, destination);
+  // ReplicaEvents applies the level.
+  const log = pino({ level: "trace", base, timestamp: pino.stdTimeFunctions.isoTime }, destination);
   const events: ReplicaEvents = new ReplicaEvents({
     level: options.level,
+    ...(options.hasAuditLog && { alwaysWritten: auditTrail }),
     write: (level, fields, line) => log[level](fields, line),
   });
   return events;

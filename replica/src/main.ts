@@ -71,7 +71,12 @@ async function main(): Promise<void> {
     return;
   }
   const config = readConfig();
-  const log = createLogger({ level: config.logLevel, format: config.logFormat, name: config.name });
+  const log = createLogger({
+    level: config.logLevel,
+    format: config.logFormat,
+    name: config.name,
+    hasAuditLog: config.auditLog !== "off",
+  });
   log.record("replica.starting", { version, dataDir: config.dataDir, node: process.version });
   await run(config, log);
 }

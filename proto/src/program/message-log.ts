@@ -32,6 +32,8 @@ export interface MessageLogOptions<Table extends MessageTable> {
   readonly write: WriteLine;
   /** The minimum level of written lines. */
   readonly level: MessageLevel | "trace" | "silent";
+  /** Messages that are written at any level. */
+  readonly alwaysWritten?: readonly (keyof Table)[];
   readonly nowMs?: () => number;
   /** Receives every message above level debug, even if it is not written. */
   readonly recorded?: (message: RecordedMessage<keyof Table>) => void;
@@ -69,9 +71,9 @@ export class MessageLog<Table extends MessageTable> {
   }
 
   record<Id extends keyof Table>(id: Id, given: MessageFields<Table, Id>): void {
-    const { table, write, recorded } = this.#options;
+    const { table, write, recorded, alwaysWritten } = this.#options;
     const message = table[id]!;
-    const isWritten = severity[message.level] >= this.#lowest;
+    const isWritten = severity[message.level] >= this.#lowest || alwaysWritten?.includes(id) === true;
     const isTold = recorded !== undefined && message.level !== "debug";
     if (!isWritten && !isTold) return;
     const { err, ...rest } = given as Readonly<Record<string, unknown>>;
