@@ -7,7 +7,9 @@ import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
+import { checkAnswers } from "./s3-answers.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
+import { s3Problem } from "./s3-problem.ts";
 
 /** Attempts for each request, with growing pauses between them. */
 const ATTEMPTS_MAX = 8;
@@ -28,7 +30,23 @@ export function openS3Client(env: CliIo["env"], options: S3ClientOptions): S3Cli
   const client = new S3Client(configFrom(env, options));
   sendMd5(client);
   superviseAttempts(client, options);
+  checkAnswers(client);
+  warnOfLeftParts(client, options.say);
   return client;
+}
+
+/** If the parts of a failed upload can't be removed, the SDK throws that error instead of the one of the upload. */
+function warnOfLeftParts({ middlewareStack }: S3Client, say: AttemptOptions["say"]): void {
+  middlewareStack.add(
+    (next, { commandName }) =>
+      (args) =>
+        next(args).catch((error: unknown) => {
+          if (commandName !== "AbortMultipartUploadCommand") throw error;
+          say?.(`the parts of an unfinished backup may remain in the bucket: ${s3Problem(error)}`);
+          return { output: { $metadata: {} }, response: undefined };
+        }),
+    { step: "initialize", name: "leftParts" },
+  );
 }
 
 /**
@@ -62,6 +80,7 @@ function configFrom(
   const region =
     read("AWS_REGION") ?? read("AWS_DEFAULT_REGION") ?? (endpoint === undefined ? undefined : "us-east-1");
   const readKeys = () => keysFrom((name) => readSecret(secretFolder, name) ?? read(name));
+  const pathStyle = read("RSTORE_S3_PATH_STYLE")?.toLowerCase();
   const httpsAgent = agentFor(endpoint, read("AWS_CA_BUNDLE"));
   return {
     maxAttempts: ATTEMPTS_MAX,
@@ -70,7 +89,9 @@ function configFrom(
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     ...(region !== undefined && { region }),
-    ...(endpoint !== undefined && { endpoint, forcePathStyle: env.RSTORE_S3_PATH_STYLE !== "false" }),
+    ...(endpoint !== undefined && { endpoint }),
+    // Without an endpoint here, the SDK may find one in its configuration file.
+    forcePathStyle: endpoint === undefined ? pathStyle === "true" : pathStyle !== "false",
     // Expired at once, so that each request reads the keys anew.
     ...(readKeys() !== undefined && {
       credentials: async () => ({ ...readKeys()!, expiration: new Date() }),

@@ -8,7 +8,9 @@ import {
 } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
+import { HeadBucketCommand } from "@aws-sdk/client-s3";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { openS3Client } from "./s3-client.ts";
 import { s3Problem } from "./s3-problem.ts";
 import { openS3Target } from "./s3-target.ts";
 import type { BackupTarget } from "./target.types.ts";
@@ -28,8 +30,12 @@ class ObjectServer {
   hidesCuts = false;
   /** Maps the requested offset of a download to the one that the server uses. 0 means that it ignores the range. */
   rangeStart = (asked: number): number => asked;
-  /** Whether objects have an ETag. Not every server sends it. */
-  hasTags = true;
+  /** Headers of a download. Not every server sends an ETag. */
+  objectHeaders: Record<string, string> = { etag: '"object"' };
+  /** Further XML in the last page of a listing. */
+  listEnd = "";
+  /** Returns the status and the body for a request that the server does not carry out. */
+  intercept: (request: IncomingMessage) => [number, string] | undefined = () => undefined;
   /** Whether a list tells how to go on. Old servers know only the first version of that call. */
   hasTokens = true;
   /** Whether a proxy in front of the server refuses all requests with a page of HTML. */
@@ -61,6 +67,11 @@ class ObjectServer {
       response.writeHead(status, { "content-type": "application/xml" }).end(`<?xml version="1.0"?>${text}`);
     if (this.silences > 0) {
       this.silences--;
+      return;
+    }
+    const intercepted = this.intercept(request);
+    if (intercepted !== undefined) {
+      response.writeHead(intercepted[0]).end(intercepted[1]);
       return;
     }
     if (this.isBlocked) {
@@ -117,7 +128,8 @@ class ObjectServer {
     if (key === undefined) return "<IsTruncated>false</IsTruncated>";
     const size = this.objects.get(`/bucket/${key}`)!.length;
     const isCut = at + 1 < matching.length;
-    const next = isCut && this.hasTokens ? `<NextContinuationToken>${at + 1}</NextContinuationToken>` : "";
+    const next =
+      isCut && this.hasTokens ? `<NextContinuationToken>${at + 1}</NextContinuationToken>` : this.listEnd;
     return `<Contents><Key>${key}</Key><Size>${size}</Size></Contents><IsTruncated>${isCut}</IsTruncated>${next}`;
   }
 
@@ -128,7 +140,6 @@ class ObjectServer {
       response.writeHead(404).end();
       return;
     }
-    const tag = this.hasTags ? { etag: '"object"' } : {};
     if (from > 0 && body.length === 0) {
       response.writeHead(416).end("<Error><Code>InvalidRange</Code></Error>");
       return;
@@ -136,7 +147,7 @@ class ObjectServer {
     const size = from + body.length;
     if (from > 0) response.setHeader("content-range", `bytes ${from}-${size - 1}/${size}`);
     if (!this.hidesCuts) response.setHeader("content-length", body.length);
-    response.writeHead(from === 0 ? 200 : 206, tag);
+    response.writeHead(from === 0 ? 200 : 206, this.objectHeaders);
     const sent = body.subarray(0, this.cutsAt);
     if (this.hidesCuts) response.end(sent);
     else if (sent.length < body.length) response.write(sent, () => response.destroy());
@@ -146,6 +157,11 @@ class ObjectServer {
 
 const options = { silenceMaxMs: 2_000 };
 const entry = { clusterId: "00000000000000c1", afterRevision: 0, revision: 5, timeMs: 0 };
+const twoParts = Buffer.alloc(34_000_000);
+
+const errorXml = (code: string): string => `<Error><Code>${code}</Code><Message>refused</Message></Error>`;
+const isCompletion = ({ method, url }: IncomingMessage): boolean =>
+  method === "POST" && url!.includes("uploadId=");
 
 describe("backups in S3", () => {
   let server: ObjectServer;
@@ -195,7 +211,7 @@ describe("backups in S3", () => {
     await write(bytes);
     server.cutsAt = 100_000;
     expect((await read()).equals(bytes)).toBe(true);
-    server.hasTags = false;
+    server.objectHeaders = {};
     expect((await read()).equals(bytes)).toBe(true);
   });
 
@@ -216,6 +232,88 @@ describe("backups in S3", () => {
       await expect(target.list()).rejects.toThrow("the answer (200) is not one of S3");
     },
   );
+
+  it.each(["<NextContinuationToken/>", "<NextContinuationToken>0</NextContinuationToken>"])(
+    "are listed once if the last page has %s",
+    async (listEnd) => {
+      await write(Buffer.from("small"));
+      server.listEnd = listEnd;
+      server.intercept = () => (server.requests.length > 10 ? [403, ""] : undefined);
+      expect(await target.list()).toHaveLength(1);
+      await write(Buffer.from("small"), 6);
+      server.hasTokens = false;
+      await expect(target.list()).rejects.toThrow("the server sends only a part");
+    },
+  );
+
+  it("are completed again after an error that has status 200 and a final line feed", async () => {
+    const answers: [number, string][] = [[200, `${errorXml("InternalError")}\n`]];
+    server.intercept = (request) => (isCompletion(request) ? answers.pop() : undefined);
+    await write(twoParts);
+    expect(await target.list()).toMatchObject([{ bytes: twoParts.length }]);
+  });
+
+  it("don't count as written or deleted if a proxy answers with status 200 and a page of its own", async () => {
+    const page: [number, string] = [200, "<p>Back soon</p>"];
+    const foreign = "the answer (200) is not one of S3";
+    server.intercept = (request) => (isCompletion(request) ? page : undefined);
+    await expect.soft(write(twoParts)).rejects.toThrow(foreign);
+    server.intercept = () => page;
+    await expect.soft(write(Buffer.from("small"))).rejects.toThrow(foreign);
+    server.intercept = () => [200, "<html><body>Back soon</body></html>"];
+    await expect.soft(target.delete("name")).rejects.toThrow(foreign);
+  });
+
+  it("name the error of a part, also if the parts can't be removed", async () => {
+    const refusals: Record<string, [number, string]> = {
+      PUT: [400, errorXml("QuotaExceeded")],
+      DELETE: [403, errorXml("AccessDenied")],
+    };
+    server.intercept = ({ method }) => refusals[method!];
+    await expect(write(twoParts)).rejects.toThrow("QuotaExceeded");
+  });
+
+  it("count as deleted if the object is gone, but not if the bucket is", async () => {
+    server.intercept = () => [404, errorXml("NoSuchKey")];
+    await target.delete("name");
+    server.intercept = () => [404, errorXml("NoSuchBucket")];
+    await expect(target.delete("name")).rejects.toThrow("NoSuchBucket");
+  });
+
+  it.each([{ etag: 'W/"object"' }, { "last-modified": "Mon, 04 May 2026 10:00:00 UTC" }])(
+    "are downloaded and continued with the header %o",
+    async (headers) => {
+      await write(Buffer.from("small"));
+      server.objectHeaders = headers;
+      server.cutsAt = 3;
+      server.intercept = (request) => (request.headers["if-match"]?.startsWith("W/") ? [412, ""] : undefined);
+      expect(String(await read())).toBe("small");
+    },
+  );
+
+  it("are sent without Expect if a proxy refuses that header (RFC 9110 §10.1.1)", async () => {
+    server.intercept = ({ headers }) => (headers.expect === undefined ? undefined : [417, ""]);
+    await write(Buffer.alloc(3_000_000));
+    expect(await target.list()).toHaveLength(1);
+  });
+
+  it.each([
+    ["true", "localhost"],
+    ["False\n", "bucket.localhost"],
+  ])("follow RSTORE_S3_PATH_STYLE=%j, whichever setting names the server", async (style, host) => {
+    const url = env.AWS_ENDPOINT_URL_S3!.replace("127.0.0.1", "localhost");
+    // The SDK treats this variable of the process like `endpoint_url` in its configuration file.
+    vi.stubEnv("AWS_ENDPOINT_URL", url);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    for (const AWS_ENDPOINT_URL_S3 of [url, ""]) {
+      const client = openS3Client(
+        { ...env, AWS_ENDPOINT_URL_S3, AWS_REGION: "auto", RSTORE_S3_PATH_STYLE: style },
+        {},
+      );
+      client.config.requestHandler.handle = ({ hostname }) => Promise.reject(new Error(`to ${hostname}`));
+      await expect(client.send(new HeadBucketCommand({ Bucket: "bucket" }))).rejects.toThrow(`to ${host}`);
+    }
+  });
 
   it("are sent again if the server doesn't answer", async () => {
     server.silences = 1;

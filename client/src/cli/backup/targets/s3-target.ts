@@ -92,8 +92,12 @@ class S3Target implements BackupTarget {
         if (entry !== undefined) entries.push(entry);
         else if (isRenamed(name)) leaveOut?.(name);
       }
-      token = page.NextContinuationToken;
-      if (token !== undefined) continue;
+      // Some servers send a token with the last page, too. An empty or repeated one would list the same page for ever.
+      const next = page.NextContinuationToken;
+      if (page.IsTruncated !== false && next && next !== token) {
+        token = next;
+        continue;
+      }
       if (page.IsTruncated !== true) return entries;
       throw new BackupError(`can't list ${this.name}: the server sends only a part, and not how to go on`);
     }
@@ -127,7 +131,8 @@ class S3Target implements BackupTarget {
     for (let resumes = 0; ; resumes++) {
       const answer = await this.#request(`read ${name} from`, () => this.#get(name, received, etag));
       if (answer === undefined) return;
-      etag ??= answer.ETag;
+      // A proxy may weaken the tag, and a weak one never satisfies If-Match (RFC 9110 §13.1.1).
+      if (!answer.ETag?.startsWith("W/")) etag ??= answer.ETag;
       let position = firstByteOf(answer, received);
       try {
         for await (const chunk of answer.Body as AsyncIterable<Uint8Array>) {
@@ -168,7 +173,12 @@ class S3Target implements BackupTarget {
   async delete(name: string): Promise<void> {
     const { bucket: Bucket, folder } = this.#place;
     const command = new DeleteObjectCommand({ Bucket, Key: `${folder}${name}` });
-    await this.#request(`delete ${name} in`, () => this.#client.send(command));
+    try {
+      await this.#client.send(command);
+    } catch (cause) {
+      // Unlike AWS, Google Cloud Storage reports a missing object, such as when a request is repeated.
+      if ((cause as Error).name !== "NoSuchKey") throw this.#error(`delete ${name} in`, cause);
+    }
   }
 
   async #request<T>(what: string, send: () => Promise<T>): Promise<T> {
