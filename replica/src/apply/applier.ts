@@ -28,6 +28,11 @@ export interface ApplierOptions {
    * member at every start, and it could never elect another leader.
    */
   readonly comparedAfter?: bigint;
+  /**
+   * State hashes in entries of lower terms are not compared. The wrong hash of an earlier leader stays in the log, and
+   * would end every member that catches up. A real difference also shows in the next hash of the current leader.
+   */
+  readonly comparedFromTerm?: (() => bigint) | undefined;
   /** Memory for the cached states of recently used keys. */
   readonly cacheMaxBytes?: number;
   /** Keys that one step deletes. No result or hash depends on it. */
@@ -83,6 +88,7 @@ export class Applier {
   #configurationData: Uint8Array;
   readonly #hashes = new StateHashes();
   readonly #comparedAfter: bigint;
+  readonly #comparedFromTerm: () => bigint;
   #frozenIndex: bigint;
   #durableIndex: bigint;
 
@@ -97,6 +103,7 @@ export class Applier {
     this.#decodeConfiguration = decodeConfiguration;
     this.#clusterId = clusterId;
     this.#comparedAfter = options.comparedAfter ?? 0n;
+    this.#comparedFromTerm = options.comparedFromTerm ?? (() => 0n);
     this.#clusterVersion = Math.max(FIRST_CLUSTER_VERSION, meta.clusterVersion);
     this.#appliedIndex = meta.appliedIndex;
     this.#appliedTerm = meta.appliedTerm;
@@ -212,7 +219,7 @@ export class Applier {
   #applyCommands(entry: Entry): readonly WriteResult[] | undefined {
     if (this.#progress !== undefined) return this.#applyFrom(this.#progress);
     const batch = decodeCommandBatch(entry.data);
-    if (this.#clusterVersion < TRANSACTIONS_VERSION) return this.#applyAtOnce(entry.index, batch);
+    if (this.#clusterVersion < TRANSACTIONS_VERSION) return this.#applyAtOnce(entry, batch);
     const { operations, stateHash, clusterTimeMs = 0, originTimeMs } = batch;
     const progress: Progress = { index: entry.index, operations, results: [] };
     if (this.#isProgressSaved) {
@@ -221,7 +228,7 @@ export class Applier {
       for (const result of results) progress.results.push(result);
       if (deleted > 0) this.operations.resume(deleted);
     } else {
-      this.#compareHash(entry.index, stateHash);
+      this.#compareHash(entry, stateHash);
       this.state.advance(clusterTimeMs);
       if (operations.length > 0) this.operations.samples.add(originTimeMs);
     }
@@ -247,13 +254,14 @@ export class Applier {
     return results;
   }
 
-  #compareHash(index: bigint, stateHash: StateHash | undefined): void {
-    if (stateHash !== undefined && index > this.#comparedAfter) this.#hashes.compare(stateHash);
+  #compareHash({ index, term }: Entry, stateHash: StateHash | undefined): void {
+    if (stateHash === undefined) return;
+    if (index > this.#comparedAfter && term >= this.#comparedFromTerm()) this.#hashes.compare(stateHash);
   }
 
   /** Applies commands as replicas do before cluster version 3. */
-  #applyAtOnce(index: bigint, { operations, stateHash }: CommandBatch): readonly WriteResult[] {
-    this.#compareHash(index, stateHash);
+  #applyAtOnce(entry: Entry, { operations, stateHash }: CommandBatch): readonly WriteResult[] {
+    this.#compareHash(entry, stateHash);
     const results: WriteResult[] = [];
     let rangeKeysLeft = ENTRY_DELETE_MAX_KEYS;
     for (let i = 0; i < operations.length; i++) {

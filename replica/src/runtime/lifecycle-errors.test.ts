@@ -8,6 +8,7 @@ test("a diverged replica ends with its own exit code and says what to do (B14)",
   );
   expect(fatal.exitCode).toBe(80);
   expect(fatal.message).toContain("after entry 64 this replica's state has hash a, the leader's b");
+  expect(fatal.message).toContain("take a full backup");
   expect(fatal.message).toContain("remove the member and add a new, empty one");
 });
 

@@ -29,7 +29,7 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("unknownCommand", message, { cause: error });
   }
   if (error instanceof DivergedError) {
-    const why = `${error.message}. Compare all members with \`rstore hash\`. If only this one differs: keep its data directory for an examination, remove the member and add a new, empty one. If most replicas end like this: the leader's state is the wrong one, so stop the writers, start these replicas again, and transfer leadership first`;
+    const why = `${error.message}. Compare the other members with \`rstore hash\`. If they agree and are a majority: keep this data directory for an examination, remove the member and add a new, empty one. If most replicas end like this: the leader's state is the wrong one, so stop the writers, start these replicas again, and transfer leadership first. Afterwards take a full backup, since earlier ones may have the wrong state`;
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {

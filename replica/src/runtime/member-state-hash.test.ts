@@ -1,5 +1,7 @@
-import { expect, test } from "vitest";
-import { decodeCommandBatch } from "../apply/command.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { decodeCommandBatch, encodeCommandBatch } from "../apply/command.ts";
+import type { FatalError } from "../errors.ts";
+import type { Entry } from "../raft/types.ts";
 import { anyPut, openLoneMember, soon } from "./lone-member-harness.ts";
 
 test("a leader proposes each of its state hashes once, so that others can compare them (B14)", async () => {
@@ -17,4 +19,33 @@ test("a leader proposes each of its state hashes once, so that others can compar
   } finally {
     await close();
   }
+});
+
+test("a follower ends for a differing hash of its leader, but not for that of an earlier leader (B14)", async () => {
+  const failure = Promise.withResolvers<FatalError>();
+  const { member, directory, close } = await openLoneMember({ failed: failure.resolve });
+  onTestFinished(close);
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  const previousIndex = directory.log.lastIndex();
+  const previousTerm = member.node.term;
+  const term = previousTerm + 2n;
+  const entries: Entry[] = [];
+  for (let index = previousIndex + 1n; index <= 129n; index++) {
+    const stateHash = { appliedIndex: index - 1n, hash: 1n };
+    const data = encodeCommandBatch({ originTimeMs: 1, stateHash, operations: [anyPut()] });
+    entries.push({ type: "normal", index, term: index < 100n ? term - 1n : term, data });
+  }
+  member.loop.receive([
+    {
+      type: "AppendEntries",
+      from: 2n,
+      to: member.id,
+      term,
+      previousIndex,
+      previousTerm,
+      entries,
+      commit: 129n,
+    },
+  ]);
+  expect((await failure.promise).message).toContain("after entry 128 ");
 });

@@ -159,6 +159,8 @@ export class Member {
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,
       logLastIndex: directory.log.lastIndex(),
+      // A leader gets no later hash from another member, so it compares those of its predecessors.
+      comparedFromTerm: () => (this.node.role === "leader" ? 0n : this.node.term),
       flushed: () => this.loop.schedule(),
     });
   }

@@ -19,6 +19,8 @@ interface StateMachineParts {
   readonly clusterId: bigint;
   /** The last index of the log at the start. */
   readonly logLastIndex: bigint;
+  /** The lowest term whose state hashes are compared. */
+  readonly comparedFromTerm?: () => bigint;
   readonly failed: (error: unknown) => void;
   /** Called after a flush, when there is room for more changes. */
   readonly flushed: () => void;
@@ -45,13 +47,14 @@ export class StateMachine {
   }
 
   #load(): Applier {
-    const { store, clusterId, logLastIndex, limits } = this.#parts;
+    const { store, clusterId, logLastIndex, comparedFromTerm, limits } = this.#parts;
     const { deleteStepMaxKeys } = limits;
     return new Applier({
       backend: store,
       clusterId,
       decodeConfiguration,
       comparedAfter: logLastIndex,
+      comparedFromTerm,
       deleteStepMaxKeys,
     });
   }
