@@ -87,3 +87,18 @@ test("a stream gives its connection back when the user leaves the page, and may 
   const stream = connectByFetch("http://a:4001", () => {}).stream("/watch", new Uint8Array(0), options);
   await expect(stream).rejects.toMatchObject({ reason: "unavailable" });
 });
+
+test.each([
+  ["https://a:4001", true],
+  ["http://a:4001", false],
+])("a failed request to %s advises to check the certificate: %s", async (url, isAdvised) => {
+  vi.stubGlobal("fetch", () => Promise.reject(new TypeError("Failed to fetch")));
+  const client = new Client({ endpoints: [url], discover: false, exactlyOnce: false });
+  onTestFinished(() => {
+    client.close();
+    vi.unstubAllGlobals();
+  });
+  const message = await client.put("k", "v").then(String, String);
+  expect(message).toContain("allows this page's origin");
+  expect(message.includes("trusts its certificate")).toBe(isAdvised);
+});

@@ -147,9 +147,10 @@ class FetchConnection implements ReplicaConnection, Channel {
         cause,
       });
     }
+    const trust = this.#url.startsWith("https:") ? ", and that the browser trusts its certificate" : "";
     const why = this.#closing.signal.aborted
       ? "the client was closed"
-      : `${messageOf(cause)}; check that the replica runs and allows this page's origin`;
+      : `${messageOf(cause)}; check that the replica runs and allows this page's origin${trust}`;
     // A browser does not report whether the request was sent.
     return new AttemptError("unavailable", `the request to ${this.#url} failed: ${why}`, {
       applied: "maybe",
