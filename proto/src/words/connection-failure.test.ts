@@ -15,6 +15,7 @@ test.each([
   ["CA certificate key too weak", "at least 2,048 bits"],
   ["CA signature digest algorithm too weak", "such as SHA-1"],
   ["unsuitable certificate purpose", "server authentication"],
+  ["OPENSSL_internal:WRONG_VERSION_NUMBER", "use an http URL"],
   ["ssl3_get_record:wrong version number", "use an http URL"],
 ])("explains the error of OpenSSL %s", (message, expected) => {
   expect(connectionFailure(new Error(message))).toContain(expected);

@@ -21,8 +21,8 @@ export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
 /** Replaces texts that are written for the users of a client, for a caller with other settings. */
 export type OwnWords = Readonly<Partial<Record<ConnectionFault | "no-tls" | "no-http2", string>>>;
 
-/** OpenSSL takes the first bytes of a plain answer for a record of TLS. */
-const notTls = /wrong version number|packet length too long|http request/i;
+/** OpenSSL takes the first bytes of a plain answer for a record of TLS. The BoringSSL of Bun writes underscores. */
+const notTls = /wrong[ _]version[ _]number|packet length too long|http request/i;
 const notHttp2 = "the server does not use HTTP/2";
 /** The alerts of a server that wants to know its clients. */
 const refusesClient = /alert (certificate required|bad certificate|unknown ca|certificate unknown)/i;

@@ -1,4 +1,5 @@
 import type { SpanExporter } from "@opentelemetry/sdk-trace";
+import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import type { Logger } from "../log.ts";
 
 type Spans = Parameters<SpanExporter["export"]>[0];
@@ -36,8 +37,6 @@ export class ReportingExporter implements SpanExporter {
 
 /** `code` is a code of Node.js, or the HTTP status of the collector. */
 function exportFailure(error: Error & { readonly code?: unknown }): string {
-  // A host with several addresses fails with one error for each, and has no message of its own.
-  if (error instanceof AggregateError) return error.errors.map(exportFailure).join(", ");
   const { code, message } = error;
   switch (code) {
     // The message of Node.js quotes the name. For `Authorization: Basic …=` that includes the secret.
@@ -50,6 +49,6 @@ function exportFailure(error: Error & { readonly code?: unknown }): string {
     default:
       return typeof code === "number"
         ? `the collector answered with status ${code} ${message}`.trimEnd()
-        : message;
+        : connectionFailure(error);
   }
 }
