@@ -249,6 +249,21 @@ it("clients keep plain connections, and the status says why, until the Secret fo
   expect(degraded()?.reason).not.toBe("ServerCertificateMissing");
 });
 
+it("the status warns of failing connections only if the pods mount the Secret that can't be used", async () => {
+  const { client, status, turn } = await createWorld();
+  const { status: _, ...unfounded } = resource;
+  const messageWith = async (secretName: string) => {
+    const tls = { clients: "Required", serverCertificate: { secretName } };
+    client.objects.delete("ReplicatedStore shop/demo");
+    await client.create({ ...unfounded, spec: { tls } } as never);
+    await turn();
+    await turn();
+    return status()?.conditions?.find(({ type }) => type === "Degraded")?.message;
+  };
+  expect(await messageWith("mounted")).toContain("new connections of clients can fail");
+  expect(await messageWith("other")).toContain("the client port stays as it is");
+});
+
 it("certificates stay, and the status says why, until the authority of the spec can issue them", async () => {
   const { client, read, status, turn } = await createWorld();
   const { status: _, ...unfounded } = resource;

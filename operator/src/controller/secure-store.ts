@@ -65,7 +65,7 @@ export async function secureStore(
       isServedByAll({ store, objects, addressOf, administrator }),
     );
   });
-  const clients = await kept(clientTls === "off" ? metricsTls : clientTls, true, async () => {
+  const server = await kept(clientTls === "off" ? metricsTls : clientTls, true, async () => {
     memory.authority = await keepServerCertificate(parts);
   });
   const isIssuer = [memberTls, clientTls, metricsTls].some((mode) => mode !== "off");
@@ -73,6 +73,8 @@ export async function secureStore(
     await readAuthority(parts);
   });
   const present = objects.statefulSet?.spec?.template ?? [...objects.pods.values()][0];
+  const served = server === undefined || present === undefined ? store : withServerSecretOf(present, store);
+  const clients = server && withEffectOnClients(server, store, served);
   // A new store that did not ask for TLS begins without it, and its status says so.
   const isLeftOut =
     obstacle?.reason === "SecretsForbidden" && present === undefined && store.spec.tls.members === undefined;
@@ -88,7 +90,7 @@ export async function secureStore(
   return {
     // The pods of a new store wait for their certificates: it never begins with open ports.
     store: {
-      ...(clients === undefined || present === undefined ? store : withServerSecretOf(present, store)),
+      ...served,
       memberTls: isLeftOut ? "off" : modeOf("members", memberTls, members),
       clientTls: modeOf("clients", clientTls, clients),
       metricsTls: modeOf("metrics", metricsTls, clients),
@@ -96,6 +98,17 @@ export async function secureStore(
     // One refusal can concern the certificates of members and of clients. It is reported once.
     findings: [...new Map(findings.map((finding) => [finding.message, finding])).values()],
   };
+}
+
+/** The operator can't hold back the files of a Secret that pods mount, and replicas don't check them against `ca.crt`. */
+function withEffectOnClients(finding: Finding, wanted: Store, served: Store): Finding {
+  if (finding.reason !== "ServerCertificateMissing") return finding;
+  const secretOf = ({ spec }: Store) => spec.tls.serverCertificate?.secretName;
+  const effect =
+    secretOf(wanted) === secretOf(served)
+      ? "new connections of clients can fail"
+      : "the client port stays as it is";
+  return { ...finding, message: `${effect}, because ${finding.message}` };
 }
 
 /** Also by a quota or an admission policy: only the API server's words tell. */
@@ -144,7 +157,7 @@ async function kept(
       return { level: "trouble", reason: "AuthorityUnusable", message };
     }
     if (!(error instanceof ServerCertificateError)) throw error;
-    const message = `the client port keeps its TLS, because spec.tls.serverCertificate.secretName can't be used: ${error.message}`;
+    const message = `spec.tls.serverCertificate.secretName can't be used: ${error.message}`;
     return { level: "trouble", reason: "ServerCertificateMissing", message };
   }
 }
