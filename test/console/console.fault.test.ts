@@ -154,6 +154,13 @@ describe.skipIf(announced(missingChromium))("the console in a browser", { timeou
     await sees(page, "#history-rows", /\d\d:\d\d\s+.*\/s/);
   });
 
+  it("draws failed requests on top, so that they are visible when all requests fail", async () => {
+    const { page } = await open(await cluster().leader());
+    const failed = page.locator(".legend div", { hasText: "failed" }).locator(".line");
+    const top = page.locator(".plot").first().locator(".line").last();
+    expect(await top.getAttribute("class")).toBe(await failed.getAttribute("class"));
+  });
+
   it("shows both halves of a joint configuration, and treats names as text", async () => {
     const name = '<img src="x" onerror="alert(1)">';
     const { page, complaints } = await openWith((state) => {

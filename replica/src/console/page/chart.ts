@@ -64,7 +64,8 @@ export class Chart {
       "aria-label": `${title}, by time`,
       "aria-orientation": "horizontal",
     });
-    this.#plot.append(this.#grid, ...this.#lines.toReversed(), this.#mark);
+    // The first line is solid. On top, it would hide the dashed ones wherever their values are equal.
+    this.#plot.append(this.#grid, ...this.#lines, this.#mark);
     this.root = element(
       "figure",
       { class: "chart" },

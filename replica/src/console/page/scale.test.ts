@@ -37,8 +37,13 @@ it("returns the newest row at or before a time", () => {
 
 it("a line has a gap where values are missing for a while", () => {
   const at = (atMs: number, y: number | null) => ({ atMs, x: atMs / 100, y });
-  const points = [at(0, 1), at(1_000, 2), at(2_000, null), at(3_000, 3), at(9_000, 4)];
-  expect(linePath(points, 3_500)).toBe("M0.0 1.0L10.0 2.0L30.0 3.0M90.0 4.0");
+  const points = [at(0, 1), at(1_000, 2), at(2_000, null), at(3_000, 3), at(9_000, 4), at(9_500, 5)];
+  expect(linePath(points, 3_500)).toBe("M0.0 1.0L10.0 2.0L30.0 3.0M90.0 4.0L95.0 5.0");
+});
+
+it("a value without neighbors is drawn as a dash", () => {
+  const points = [1_000, 9_000].map((atMs) => ({ atMs, x: atMs / 100, y: 1 }));
+  expect(linePath(points, 3_500)).toBe("M10.0 1.0m-2 0h4M90.0 1.0m-2 0h4");
 });
 
 it("charts span the available history, at most ten minutes", () => {

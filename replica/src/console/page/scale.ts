@@ -51,14 +51,16 @@ export function linePath(
   points: readonly { readonly atMs: number; readonly x: number; readonly y: number | null }[],
   gapMs: number,
 ): string {
-  let path = "";
+  const lines: string[][] = [];
   let lastMs = Number.NEGATIVE_INFINITY;
   for (const { atMs, x, y } of points) {
     if (y === null) continue;
-    path += `${atMs - lastMs > gapMs ? "M" : "L"}${x.toFixed(1)} ${y.toFixed(1)}`;
+    if (atMs - lastMs > gapMs) lines.push([]);
+    lines.at(-1)!.push(`${x.toFixed(1)} ${y.toFixed(1)}`);
     lastMs = atMs;
   }
-  return path;
+  // A line of one point would be invisible, so it becomes a dash.
+  return lines.map((line) => `M${line.join("L")}${line.length === 1 ? "m-2 0h4" : ""}`).join("");
 }
 
 const MINUTE_MS = 60_000;
