@@ -171,6 +171,14 @@ describe("the rendered chart", () => {
     ]);
   });
 
+  it.each(["image", "replicaImage"])("refuses a repository of %s that no node can pull", async (key) => {
+    const rendered = (repository: string) => render("one", { [key]: { repository } });
+    await expect(rendered("registry.example:5000/a:0.2.0")).rejects.toThrow(`move it to ${key}.tag`);
+    await expect(rendered("https://registry.example/a")).rejects.toThrow(`${key}.repository is a URL`);
+    await expect(rendered("registry.example/Team/a")).rejects.toThrow("capital letters");
+    expect(JSON.stringify(await rendered("my.Registry:5000/team/a"))).toContain("my.Registry:5000/team/a");
+  });
+
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {
     const contextsWith = async (values: object) => {
       const objects = await render("one", values);
