@@ -25,6 +25,8 @@ USER 0:0
 RUN ["node", "-e", "if (!fs.existsSync('/usr/local/bin/node')) fs.symlinkSync(process.execPath, '/usr/local/bin/node')"]
 # The permissions of these two files depend on the umask of the checkout.
 RUN ["node", "-e", "for (const file of ['/app/lmdb.node', '/usr/local/bin/rstore']) fs.chmodSync(file, 0o755)"]
+# Builders only warn of a base image for another processor, and glibc then reports the module as a missing file.
+RUN ["node", "-e", "try { process.dlopen({ exports: {} }, process.argv[1]); } catch (error) { console.error('%s\\nThe base image is for %s, and cannot load the module of LMDB. Use one for the platform of this build, with glibc 2.34 or newer.', error.message, process.arch); process.exit(1); }", "/app/lmdb.node"]
 # Of group 0 and open to it: OpenShift runs containers as any user of that group.
 RUN ["node", "-e", "for (const folder of ['/var/lib/rstore', '/var/cache/rstore']) { fs.mkdirSync(folder, { recursive: true }); fs.chmodSync(folder, 0o775); }"]
 

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { announced } from "@rstore/proto/testing/skips";
@@ -34,6 +34,20 @@ describe("lmdb's native module", () => {
     expect(() => copyLmdbModule({ os: "linux", cpu: "s390x" }, join(folder, "lmdb.node"))).toThrow(
       "there is no package @lmdb/lmdb-linux-s390x",
     );
+  });
+
+  it("ends the build of an image with advice if the base image is for another processor", () => {
+    const step = /^RUN (.*dlopen.*)$/m.exec(readRepositoryFile("replica/Dockerfile"))![1]!;
+    const resultFor = (cpu: string) => {
+      copyLmdbModule({ os: process.platform, cpu }, join(folder, cpu));
+      const args = (JSON.parse(step) as string[]).slice(1, -1);
+      return spawnSync(process.execPath, [...args, join(folder, cpu)], { encoding: "utf8" });
+    };
+    expect(resultFor(process.arch)).toMatchObject({ status: 0 });
+    expect(resultFor(process.arch === "x64" ? "arm64" : "x64")).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(`The base image is for ${process.arch}`),
+    });
   });
 
   it.each([
