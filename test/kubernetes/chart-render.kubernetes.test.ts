@@ -171,12 +171,14 @@ describe("the rendered chart", () => {
     ]);
   });
 
-  it.each(["image", "replicaImage"])("refuses a repository of %s that no node can pull", async (key) => {
-    const rendered = (repository: string) => render("one", { [key]: { repository } });
-    await expect(rendered("registry.example:5000/a:0.2.0")).rejects.toThrow(`move it to ${key}.tag`);
-    await expect(rendered("https://registry.example/a")).rejects.toThrow(`${key}.repository is a URL`);
-    await expect(rendered("registry.example/Team/a")).rejects.toThrow("capital letters");
-    expect(JSON.stringify(await rendered("my.Registry:5000/team/a"))).toContain("my.Registry:5000/team/a");
+  it.each(["image", "replicaImage"])("warns of a repository of %s that no node can pull", async (key) => {
+    const install = ["install", "rstore", chartFolder, "--dry-run=client", "--kubeconfig=/dev/null"];
+    const notes = async (name: string) =>
+      (await helm(...install, `--set=${key}.repository=${name}`)).split("NOTES:")[1];
+    expect(await notes("registry.example:5000/a:0.2.0")).toContain(`move the tag to ${key}.tag`);
+    expect(await notes("https://registry.example/a")).toContain("remove the scheme");
+    expect(await notes("registry.example/Team/a")).toContain("lower case");
+    expect(await notes("my.Registry:5000/team/a")).not.toContain("WARNING");
   });
 
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {

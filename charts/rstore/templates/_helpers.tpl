@@ -20,16 +20,6 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}
 
-{{/* Takes the name of a section and the values. Kubernetes accepts an invalid name of an image, and its pods never start. */}}
-{{- define "rstore.repository" -}}
-{{- $key := first . }}
-{{- $name := (get (last .) $key).repository }}
-{{- if contains "://" $name }}{{ fail (printf "%s.repository is a URL: remove the scheme from %s" $key $name) }}{{ end }}
-{{- if contains ":" (base $name) }}{{ fail (printf "%s.repository %s ends with a tag: move it to %s.tag" $key $name $key) }}{{ end }}
-{{- if regexMatch "/.*[A-Z]|[A-Z][^/]*$" $name }}{{ fail (printf "%s.repository %s has capital letters: write it in lower case" $key $name) }}{{ end }}
-{{- $name }}
-{{- end }}
-
 {{- define "rstore.serviceAccountName" -}}
 {{- if .Values.serviceAccount.create }}{{ default (include "rstore.fullname" .) .Values.serviceAccount.name }}{{ else }}{{ required "serviceAccount.name is needed when serviceAccount.create is false" .Values.serviceAccount.name }}{{ end }}
 {{- end }}

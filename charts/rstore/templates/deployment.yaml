@@ -44,10 +44,10 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: "{{ include "rstore.repository" (list "image" .Values) }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
-            - --replica-repository={{ include "rstore.repository" (list "replicaImage" .Values) }}
+            - --replica-repository={{ .Values.replicaImage.repository }}
             - --replica-version={{ .Values.replicaImage.tag | default .Chart.AppVersion }}
             - --lease-name={{ include "rstore.fullname" . }}
             - --lease-seconds={{ .Values.leaderElection.leaseSeconds }}
