@@ -2,7 +2,7 @@ import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
-import { firstEnding } from "./first-ending.ts";
+import { firstEnding } from "./chain.ts";
 
 export interface CertificateFiles {
   /** The certificate of this replica, followed by those of intermediate authorities. */

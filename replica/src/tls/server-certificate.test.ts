@@ -71,6 +71,30 @@ describe("a certificate for another host", () => {
   });
 });
 
+describe("a renewed certificate", () => {
+  const root = opensslAuthority({ name: "root" });
+  const site = opensslAuthority({ name: "site", issuer: root });
+
+  test.each([
+    ["without the intermediate that was sent so far is not used", site, 365, "", false],
+    ["with that intermediate is used", site, 365, site.cert, true],
+    ["without that intermediate replaces an expired one", site, -1, "", true],
+    ["without the root that was sent so far is used", root, 365, "", true],
+  ])("%s", async (_, issuer, days, appended, isUsed) => {
+    const old = await issueCertificate(issuer, { name: "a", hosts: ["a.example"], ...lasting(days) });
+    save({ ...old, cert: old.cert + issuer.cert }, root);
+    const certificate = await open();
+    const { current } = certificate;
+    const next = await issue(issuer);
+    save({ ...next, cert: next.cert + appended }, root);
+    await readTwice(certificate);
+    expect(certificate.current !== current).toBe(isUsed);
+    expect(certificate.problems(nowMs)).toEqual(
+      isUsed ? [] : [expect.stringContaining("lacks the intermediate")],
+    );
+  });
+});
+
 describe("a certificate whose authority ends first", () => {
   test("ends with its root, and is reported before and after that", async () => {
     const root = await createAuthority("root", lasting(30));

@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { FatalError } from "../errors.ts";
 import type { Logger } from "../log.ts";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
+import { dropsIntermediate } from "./chain.ts";
 import { hostOf, isValidFor } from "./port-caller.ts";
 
 /** Files are read at this interval. Notifications of file systems miss the symbolic links of Kubernetes. */
@@ -113,8 +114,16 @@ export class ServerCertificate {
     return (
       (isChainNoWorse ? undefined : validityRefusal(next, nowMs)) ??
       (this.#flaw === undefined ? flaw : undefined) ??
-      this.#lostHost(next)
+      this.#lostHost(next) ??
+      this.#lostIntermediate(next, nowMs)
     );
+  }
+
+  /** For a port that does not know the authorities of its callers. They may have the intermediate one, so expiry is worse. */
+  #lostIntermediate(next: Certificate, nowMs: number): string | undefined {
+    if (this.#options.findFlaw !== undefined || nowMs >= this.#current.endsMs) return undefined;
+    if (!dropsIntermediate(this.#current.cert, next.cert)) return undefined;
+    return `lacks the intermediate certificate that was sent so far: append that to ${this.#options.files.certFile}`;
   }
 
   #lostHost(next: Certificate): string | undefined {

@@ -13,6 +13,16 @@ export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509
   return firstInChain(own, others);
 }
 
+/** Whether the PEM file `before` has the intermediate authority that issued the certificate in `next`, and `next` lacks it. */
+export function dropsIntermediate(before: Buffer, next: Buffer): boolean {
+  const own = new X509Certificate(next);
+  const issuersIn = (pem: Buffer): X509Certificate[] =>
+    certificatesIn(pem)
+      .map((text) => new X509Certificate(text))
+      .filter((other) => isIssuedBy(own, other));
+  return issuersIn(next).length === 0 && issuersIn(before).some((issuer) => !isIssuedBy(issuer, issuer));
+}
+
 function firstInChain(certificate: X509Certificate, others: readonly X509Certificate[]): X509Certificate {
   if (isIssuedBy(certificate, certificate)) return certificate;
   const issuers = others.filter((other) => isIssuedBy(certificate, other));
