@@ -5,6 +5,7 @@ import { buffer } from "node:stream/consumers";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
+import { KeyValueSchema } from "@rstore/proto/etcd/kv";
 import { AlarmMemberSchema, AlarmType, Maintenance } from "@rstore/proto/etcd/rpc";
 import { announced } from "@rstore/proto/testing/skips";
 import { type Bucket, layOutFile, writeFile } from "@rstore/replica/internal/etcd/snapshot/bbolt-file";
@@ -112,9 +113,13 @@ it.skipIf(announced(missing))(
 );
 
 /** Writes a snapshot with these buckets. Returns the arguments that restore it. */
-async function restoreCommandFor(buckets: readonly Bucket[]): Promise<string[]> {
+async function restoreCommandFor(
+  buckets: readonly Bucket[],
+  damage?: (database: Buffer) => void,
+): Promise<string[]> {
   const proceed = async (): Promise<void> => {};
   const database = await buffer(writeFile(buckets, await layOutFile(buckets, proceed), proceed));
+  damage?.(database);
   const { directory } = await clusterForTest(0);
   const file = join(directory, "snapshot.db");
   writeFileSync(file, Buffer.concat([database, createHash("sha256").update(database).digest()]));
@@ -160,5 +165,50 @@ it("the restore of a snapshot refuses the options that choose among backups", as
   expect(await rstore(undefined, [...restore, ...choices])).toMatchObject({
     code: 2,
     stderr: expect.stringContaining("leave out --revision, --cluster, --without"),
+  });
+});
+
+describe("a snapshot with the right SHA-256, of an etcd whose disk is damaged", () => {
+  const pageBytes = 4096;
+  const countAt = 10;
+  const revisionKey = (main: number) =>
+    Buffer.from(`${main.toString(16).padStart(16, "0")}5f${"0".repeat(16)}`, "hex");
+  const entryOf = (key: Uint8Array, value: Uint8Array) => ({ key, value, valueBytes: value.length });
+
+  function putsAt(revisions: readonly number[]): Bucket {
+    const entries = revisions.map((main) => {
+      const put = {
+        key: Buffer.from(`k${main}`),
+        value: Buffer.alloc(1000),
+        version: 1n,
+        createRevision: BigInt(main),
+      };
+      return entryOf(revisionKey(main), toBinary(KeyValueSchema, create(KeyValueSchema, put)));
+    });
+    return { name: "key", entries: () => [entries] };
+  }
+
+  // Pages 3 to 5 are leaves with three keys each, and page 6 is their parent.
+  it.each<[string, (page: (id: number) => Buffer) => void]>([
+    ["a leaf hides a key", (page) => page(5).writeUInt16LE(2, countAt)],
+    ["a leaf hides all its keys", (page) => page(5).writeUInt16LE(0, countAt)],
+    ["a branch hides a leaf", (page) => page(6).writeUInt16LE(2, countAt)],
+    ["a leaf has older contents", (page) => page(3).copy(page(5), 8, 8)],
+  ])("is refused if %s", async (_, damage) => {
+    const restore = await restoreCommandFor([putsAt([2, 3, 4, 5, 6, 7, 8, 9, 10])], (database) =>
+      damage((id) => database.subarray(id * pageBytes, (id + 1) * pageBytes)),
+    );
+    const stderr = expect.stringMatching(/the database of etcd is damaged.*another member/);
+    expect(await rstore(undefined, restore)).toMatchObject({ code: 1, stderr });
+  });
+
+  it("is restored with a warning if it lacks a revision that is not compacted", async () => {
+    const compaction = entryOf(Buffer.from("scheduledCompactRev"), revisionKey(5));
+    const restore = await restoreCommandFor([
+      putsAt([3, 6, 7, 9]),
+      { name: "meta", entries: () => [[compaction]] },
+    ]);
+    const stderr = expect.stringContaining("lacks revision 8,");
+    expect(await rstore(undefined, restore)).toMatchObject({ code: 0, stderr });
   });
 });

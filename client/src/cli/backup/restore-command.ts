@@ -128,7 +128,12 @@ async function openEtcd(
       'warning: the etcd had the alarm CORRUPT: its members had different data, and this snapshot may be of a damaged one. Use a snapshot of a member that has the hash of the majority in "etcdctl endpoint hashkv --cluster", or one from before the damage',
     );
   }
-  const { revision } = snapshot;
+  const { revision, missingRevision } = snapshot;
+  if (missingRevision !== undefined) {
+    context.progress(
+      `warning: the snapshot lacks revision ${missingRevision}, which is not compacted: the database of the etcd was damaged or edited, and keys may be missing or outdated. Prefer a snapshot of another member`,
+    );
+  }
   return { ...snapshot, newest: revision, of: "an etcd", clusterId: undefined };
 }
 

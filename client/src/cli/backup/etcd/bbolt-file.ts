@@ -66,8 +66,15 @@ export class BboltFile {
       if (!isBucket || key.toString("latin1") !== bucket) continue;
       const root = Number(value.readBigUInt64LE());
       // A small bucket is stored in its element.
-      if (root === 0) yield* elementsOf(value.subarray(PAGE_HEAD_BYTES));
-      else yield* this.#leaves(root, DEPTH_MAX);
+      const elements =
+        root === 0 ? elementsOf(value.subarray(PAGE_HEAD_BYTES)) : this.#leaves(root, DEPTH_MAX);
+      let last: Buffer | undefined;
+      for await (const element of elements) {
+        // After a lost write, a page has the keys of its earlier use.
+        if (last !== undefined && last.compare(element.key) >= 0) throw damaged("its keys are out of order");
+        last = element.key;
+        yield element;
+      }
       return;
     }
   }
@@ -79,7 +86,7 @@ export class BboltFile {
       yield* elementsOf(page);
       return;
     }
-    if (depth === 0) throw new BackupError("the database of etcd is damaged: its pages form a loop");
+    if (depth === 0) throw damaged("its pages form a loop");
     for (const { child } of elementsOf(page)) yield* this.#leaves(child, depth - 1);
   }
 
@@ -98,8 +105,15 @@ export class BboltFile {
   }
 }
 
+/** The SHA-256 of a snapshot does not show damage that the disk of the etcd had before. */
+function damaged(what: string): BackupError {
+  return new BackupError(
+    `the database of etcd is damaged: ${what}. Use a snapshot of another member, or an older one`,
+  );
+}
+
 function damagedPage(id: number): BackupError {
-  return new BackupError(`the database of etcd is damaged: page ${id} can't be read`);
+  return damaged(`page ${id} can't be read`);
 }
 
 interface Meta {
@@ -129,14 +143,17 @@ function fnv1a(bytes: Buffer): bigint {
 function* elementsOf(page: Buffer): Generator<Element> {
   const isBranch = (page.readUInt16LE(8) & IS_BRANCH) !== 0;
   const count = page.readUInt16LE(10);
+  // The first key directly follows the elements, so its position confirms their number. An empty page has zeros there.
+  const firstKeyAt =
+    page.length > PAGE_HEAD_BYTES ? page.readUInt32LE(PAGE_HEAD_BYTES + (isBranch ? 0 : 4)) : 0;
+  if (firstKeyAt !== count * ELEMENT_BYTES) throw damaged("a page has a wrong number of elements");
   for (let i = 0; i < count; i++) {
     const at = PAGE_HEAD_BYTES + i * ELEMENT_BYTES;
     const [first, second, third, fourth] = [0, 4, 8, 12].map((offset) => page.readUInt32LE(at + offset));
     const start = at + (isBranch ? first! : second!);
     const keyEnd = start + (isBranch ? second! : third!);
     const valueEnd = keyEnd + (isBranch ? 0 : fourth!);
-    if (valueEnd > page.length)
-      throw new BackupError("the database of etcd is damaged: an element exceeds its page");
+    if (valueEnd > page.length) throw damaged("an element exceeds its page");
     yield {
       key: page.subarray(start, keyEnd),
       value: page.subarray(keyEnd, valueEnd),

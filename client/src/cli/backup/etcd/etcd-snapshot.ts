@@ -25,6 +25,8 @@ const DELETED_KEY_BYTES = 18;
 export interface EtcdSnapshot {
   /** The newest revision. */
   readonly revision: number;
+  /** The first revision that is neither compacted nor in the file. */
+  readonly missingRevision: number | undefined;
   /** Whether the etcd had users, which are not taken over. */
   readonly hasUsers: boolean;
   /** Whether the etcd had found that its members have different data. */
@@ -39,15 +41,20 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
   await verifyHash(path);
   const database = await BboltFile.open(path);
   let revision = 1;
+  let missingRevision: number | undefined;
   let hasUsers = false;
   let hasCorruptAlarm = false;
   try {
-    // Keys are in the order of revisions, but a file can only be read forwards.
-    for await (const { key } of database.entries("key")) revision = Number(key.readBigUInt64BE());
     // A compaction of etcd 3.4 removes the newest revisions if they are deletes.
     for await (const { key, value } of database.entries("meta")) {
       if (key.toString().endsWith("CompactRev"))
         revision = Math.max(revision, Number(value.readBigUInt64BE()));
+    }
+    // Every revision after the compacted one has a change.
+    for await (const { key } of database.entries("key")) {
+      const main = Number(key.readBigUInt64BE());
+      if (main > revision + 1) missingRevision ??= revision + 1;
+      revision = Math.max(revision, main);
     }
     for await (const _ of database.entries("authUsers")) hasUsers = true;
     for await (const { key } of database.entries("alarm")) {
@@ -57,7 +64,14 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
     await database.close();
     throw error;
   }
-  return { revision, hasUsers, hasCorruptAlarm, parts: partsOf(database), close: () => database.close() };
+  return {
+    revision,
+    missingRevision,
+    hasUsers,
+    hasCorruptAlarm,
+    parts: partsOf(database),
+    close: () => database.close(),
+  };
 }
 
 async function isDatabase(path: string): Promise<boolean> {
