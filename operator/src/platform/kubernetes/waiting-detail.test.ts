@@ -30,17 +30,25 @@ function podWith({ state, lastState, unscheduled, limits }: Waiting): V1Pod {
 const detailOf = (waiting: Waiting, claim?: V1PersistentVolumeClaim) =>
   replicaFromPod(podWith(waiting), claim).detail;
 
-it("says where the key goes when a restore asks for an option", () => {
-  const message = "rstore: a.backup is encrypted: give the key with --encryption-key-file";
+it.each([
+  [
+    "where the key goes when a restore asks for an option",
+    "rstore: a.backup is encrypted: give the key with --encryption-key-file",
+    "set RSTORE_ENCRYPTION_KEY_FILE in the Secret that spec.restoreFrom.secretName names",
+  ],
+  [
+    "how to leave out a disk that a recovery refuses",
+    "rstore: /var/lib/rstore/data: store/ is damaged: a table has 9 records instead of 10. Leave this folder out, and restore a backup if no other is left",
+    "delete its claim and pod",
+  ],
+])("says %s", (_, message, advice) => {
   const restore = {
     name: "restore",
     state: { waiting: { reason: "CrashLoopBackOff" } },
     lastState: { terminated: { exitCode: 2, message } },
   };
   const pod = { ...podWith({}), status: { initContainerStatuses: [restore] } } as V1Pod;
-  expect(replicaFromPod(pod).detail).toMatch(
-    "set RSTORE_ENCRYPTION_KEY_FILE in the Secret that spec.restoreFrom.secretName names",
-  );
+  expect(replicaFromPod(pod).detail).toMatch(advice);
 });
 
 it.each([

@@ -171,9 +171,11 @@ function oldImageWords(command: string): string {
   return `its image is too old for \`rstore ${command}\`: set spec.version or spec.image to a newer version${otherwise}`;
 }
 
-/** `rstore` asks for an option, which a user can't give to the containers that write and restore backups. */
+/** `rstore` asks for other arguments, which a user can't give to the containers that write and restore backups. */
 function optionAdvice(said: string, container: string | undefined): string {
   if (said.includes("choose one with --cluster")) return ". On Kubernetes, set spec.restoreFrom.cluster";
+  if (/leave this folder out/i.test(said))
+    return ". On Kubernetes, if status.recovery lists another disk: copy this volume, delete its claim and pod, and confirm the next plan";
   if (!said.includes("with --encryption-key-file")) return "";
   const field = container === backupName ? "spec.backup" : "spec.restoreFrom";
   return `. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that ${field}.secretName names`;
