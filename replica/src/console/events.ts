@@ -41,6 +41,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "storage.repaired": "disk",
   "store.lost": "disk",
   "store.leaks": "problem",
+  "store.incomplete": "problem",
   "store.recovered": "disk",
   "disk.low": "disk",
   "disk.full": "disk",

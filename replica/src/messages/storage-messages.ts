@@ -36,6 +36,15 @@ export const storageMessages = defineMessages({
     action:
       "None with at least three voters. With fewer: add members, or remove this one when another member leads.",
   },
+  "store.incomplete": {
+    level: "error",
+    text: "a backup has found that store/ is damaged: {damage}",
+    fields: { damage: "what is missing or outdated" },
+    meaning:
+      "The disk has lost records. This member serves no more backups, and may give wrong answers to reads.",
+    action:
+      "Check the disk. If the other members are a healthy majority, replace this one. If it is the only member, save the remaining keys with `rstore export` at once, before it ends with `corruptStore`.",
+  },
   "disk.low": {
     level: "warn",
     text: "{problem}",

@@ -36,8 +36,8 @@ export class CrossCheck {
 
   /** Checks at least one record, and continues until `isSpent` or the end of a pass. The next step then begins a new pass. */
   step(isSpent: (records: number) => boolean): CrossCheckStep {
-    const { revision, compacted, liveKeys } = this.#counters();
-    this.#pass ??= { revision, unseenKeys: liveKeys };
+    const counters = this.#counters();
+    this.#pass ??= { revision: counters.revision, unseenKeys: counters.liveKeys };
     let records = 0;
     for (; this.#table < tables.length; this.#table++) {
       const table = tables[this.#table]!;
@@ -49,7 +49,7 @@ export class CrossCheck {
         records++;
         const what =
           table === "rev"
-            ? this.#checkEvent(decodeRevKey(key), record, compacted)
+            ? this.#checkEvent(decodeRevKey(key), record, counters)
             : this.#checkState(decodeState(record));
         if (what !== undefined) return { kind: "damaged", what };
       }
@@ -78,7 +78,10 @@ export class CrossCheck {
     return this.#records.overlay.event(main, sub) ? undefined : `a change of revision ${main} is missing`;
   }
 
-  #checkEvent({ main, sub }: Revision, record: Uint8Array, compacted: number): string | undefined {
+  #checkEvent({ main, sub }: Revision, record: Uint8Array, counters: StoreCounters): string | undefined {
+    const { revision, compacted } = counters;
+    // With outdated counters, the entries of this change would be applied a second time.
+    if (main > revision) return `it has a change of revision ${main}, but its counter is at ${revision}`;
     const newest = this.#records.newestState(eventKey(record));
     // A snapshot of etcd may lack a tombstone. The value before it then outlives its key on every member, and is no damage.
     const needsKey = main > compacted || this.#pass!.unseenKeys > 0;

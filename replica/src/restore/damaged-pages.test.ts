@@ -38,7 +38,7 @@ function* damagedFiles(versions: readonly Buffer[]): Generator<Buffer> {
   }
 }
 
-/** The values of all keys, or the message with which the command ends. */
+/** The values and versions of all keys, or the message with which the command ends. */
 async function outcomeOf(path: string): Promise<string[] | string> {
   let fatal: FatalError | undefined;
   const survivor = await Survivor.open(path, (error) => {
@@ -46,8 +46,8 @@ async function outcomeOf(path: string): Promise<string[] | string> {
   }).catch((error: Error) => (fatal ?? error).message);
   if (typeof survivor === "string") return survivor;
   const { store } = survivor.applier;
-  const values = [...store.live(everything)].map((live) =>
-    Buffer.from(store.keyValue(live).value).toString(),
+  const values = [...store.live(everything)].map(
+    (live) => `${Buffer.from(store.keyValue(live).value)} ${live.state.version}`,
   );
   await survivor.close();
   return values;
@@ -61,7 +61,7 @@ test("whichever page of a store is damaged, a recovery gets all data or refuses 
     writeFileSync(join(path, "store", "data.mdb"), file);
     const outcome = await outcomeOf(path);
     if (typeof outcome === "string") refusals.push(outcome.replace(path, "FOLDER"));
-    else expect(outcome).toEqual(Array(30).fill("d".repeat(60)));
+    else expect(outcome).toEqual(Array(30).fill(`${"d".repeat(60)} 4`));
   }
   expect(refusals.join()).toContain("records instead of");
   for (const refusal of refusals)

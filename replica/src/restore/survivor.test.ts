@@ -1,5 +1,14 @@
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -8,6 +17,7 @@ import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
+import { openTest } from "../storage/testing/fixtures.ts";
 import { Survivor } from "./survivor.ts";
 
 function folderForTest(): string {
@@ -126,4 +136,39 @@ test("a damaged store is refused and stays where it is, because no other member 
     await expect(Survivor.open(path, failed)).rejects.toThrow(/store\/ is damaged.* Leave this folder out/);
     expect(readdirSync(path)).toEqual(before);
   }
+});
+
+async function putInto(path: string): Promise<void> {
+  const { member, close } = await openLoneMember({ path });
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  await close();
+}
+
+test.each(["cur", "meta"] as const)(
+  "a disk whose table %s has lost a write is refused (B7)",
+  async (table) => {
+    const path = folderForTest();
+    await putInto(path);
+    const before = await openTest(path);
+    const outdated = [...before.store.scan(table, { start: new Uint8Array(), end: undefined })];
+    await before.close();
+    await putInto(path);
+    const after = await openTest(path);
+    await after.store.commit(outdated.map(([key, value]) => ({ table, key, value })));
+    await after.close();
+    await expect(Survivor.open(path, failed)).rejects.toThrow(
+      /is damaged: .*revision 3.*Leave this folder out/,
+    );
+  },
+);
+
+test("a disk is refused for a damaged record that its plan does not need (B7)", async () => {
+  const path = folderForTest();
+  await putInto(path);
+  const directory = await openTest(path);
+  await directory.store.commit([{ table: "meta", key: Buffer.from("~"), value: Buffer.from("rarely read") }]);
+  await directory.close();
+  const file = join(path, "store", "data.mdb");
+  writeFileSync(file, readFileSync(file, "latin1").replaceAll("rarely read", "rarely reed"), "latin1");
+  await expect(Survivor.open(path, failed)).rejects.toThrow("does not match its checksum");
 });

@@ -1,5 +1,6 @@
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import type { Logger } from "../log.ts";
 import { bytesFromText, textFromBytes } from "../mvcc/bytes.ts";
 import { decodeEvent, encodeRevKey } from "../mvcc/records.ts";
 import { type AdoptedChange, Store } from "../mvcc/store.ts";
@@ -175,6 +176,22 @@ describe("the history that a backup reads while the store changes", () => {
       expect(() => read(source, 0n), `seed ${seed}`).toThrow(message);
       expect(() => new HistoryReader({ machine: source, isFull: () => false, limits }, 0n)).toThrow(message);
     }
+  });
+
+  it("logs the damage that it finds", () => {
+    const source = new Source(1);
+    source.store.put(putOf("a"));
+    source.store.overlay.delete("cur", bytesFromText("a"));
+    const log = { record: vi.fn() } as unknown as Logger;
+    const reader = new HistoryReader({ machine: source, isFull: () => false, limits, log }, 0n);
+    expect(() => reader.step(() => {})).toThrow("is damaged");
+    expect(log.record).toHaveBeenCalledWith("store.incomplete", { damage: "it lacks 1 of its 1 keys" });
+  });
+
+  it("is not read after `close`, because removed history would look like damage", () => {
+    const reader = new HistoryReader({ machine: new Source(1), isFull: () => false, limits }, 0n);
+    reader.close();
+    expect(() => reader.step(() => {})).toThrow("use another member");
   });
 
   it("does not expect the keys of a revision that is still open", () => {

@@ -1,3 +1,4 @@
+import type { Logger } from "../log.ts";
 import type { Revision } from "../mvcc/history.ts";
 import type { StateFilter } from "../mvcc/state-filter.ts";
 import { StepMeter } from "../mvcc/step-budget.ts";
@@ -14,6 +15,7 @@ interface HistoryReaderParts {
   readonly machine: Pick<StateMachine, "store" | "holdHistory">;
   /** Whether the disk is so full that compacted history must be removed. */
   readonly isFull: () => boolean;
+  readonly log?: Logger | undefined;
   readonly limits: Pick<RuntimeLimits, "backupStepMaxKeys" | "backupStepMaxBytes">;
 }
 
@@ -91,6 +93,8 @@ export class HistoryReader implements HistoryCursor {
     const damage = this.#filter?.damage;
     if (damage === undefined) return false;
     damagedStores.set(this.#store, damage);
+    // The caller turns to another member and succeeds, so it does not report the damage.
+    this.#parts.log?.record("store.incomplete", { damage });
     throw damageRefusal(damage);
   }
 

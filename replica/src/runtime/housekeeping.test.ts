@@ -183,3 +183,17 @@ test("the disk is checked early if a fast writer may have filled it (B11)", () =
   report.state = "low";
   expect(checksAfter(50 * 1024 * 1024)).toBe(0);
 });
+
+test.each([
+  ["fast", 0, limits.scrubMaxRecords],
+  ["slow", limits.crossCheckMaxMs / 2, 2],
+])("a step of the cross-check is bounded on a %s disk", async (_, readMs, expected) => {
+  let records = 0;
+  const step = (isSpent: (records: number) => boolean) => {
+    while (records <= limits.scrubMaxRecords && !isSpent(records)) records++;
+    return { kind: "continues" };
+  };
+  const machine = { ...idleParts({}).machine, store: { crossCheck: { step } } };
+  await handOversUntil(0, { machine, clock: { nowMs: () => records * readMs } });
+  expect(records).toBe(expected);
+});

@@ -4,6 +4,7 @@ import { type AccessState, REPLICA } from "../apply/access-state.ts";
 import type { TxnOperation, WriteOperation, WriteRefusal } from "../apply/operation.ts";
 import { isKnownToAll, neededVersion } from "../apply/operation-version.ts";
 import { planTxn, type TxnPlan } from "../apply/txn.ts";
+import type { Logger } from "../log.ts";
 import type { KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { FAILED_DISK_ADVICE } from "../storage/io-error.ts";
@@ -54,6 +55,7 @@ interface ReplicaParts {
   readonly clock: Clock;
   readonly disk: DiskWatch;
   readonly limits: RuntimeLimits;
+  readonly log?: Logger;
   readonly diskRefusals: DiskRefusals;
   /** Problems outside of the store, such as an expired certificate or a deleted data directory. */
   readonly hostProblems?: (() => readonly string[]) | undefined;
@@ -273,7 +275,8 @@ export class Replica implements ReplicaApi, StateReads {
   openHistory(after: bigint): HistoryCursor {
     const { machine } = this.#lifecycle.expectMember();
     const isFull = (): boolean => this.#parts.disk.report.state !== "ok";
-    return new HistoryReader({ machine, isFull, limits: this.#parts.limits }, after);
+    const { limits, log } = this.#parts;
+    return new HistoryReader({ machine, isFull, limits, log }, after);
   }
 
   revisionTimes(since: bigint, limit: number): readonly RevisionTime[] {

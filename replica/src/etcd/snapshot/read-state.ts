@@ -3,6 +3,7 @@ import type { KeyRange } from "../../mvcc/types.ts";
 import type { CallOptions, ReadOptions, ReplicaApi } from "../../runtime/replica-api.ts";
 import { RecordEncoder } from "./record-encoder.ts";
 import type { RevisionSort } from "./revision-sort.ts";
+import { snapshotError } from "./snapshot-error.ts";
 
 export type SnapshotApi = Pick<ReplicaApi, "answerState" | "read" | "status">;
 
@@ -31,7 +32,7 @@ export interface StoreState {
 
 /**
  * Reads the local state at one revision. Adds a record of the database to `keys` for each key. Throws ReplicaError compacted if
- * the revision is compacted before all keys are read.
+ * the revision is compacted before all keys are read, and limit-exceeded if the disk has lost keys (B7).
  */
 export async function readState(
   api: SnapshotApi,
@@ -40,13 +41,16 @@ export async function readState(
   requests: CallOptions["requests"],
 ): Promise<StoreState> {
   const options = { ...LOCAL, ...(requests && { requests }) };
-  const { state, ...position } = await api.read(options, (read) => {
+  const { state, totalKeys, ...position } = await api.read(options, (read) => {
     const { revision, term } = api.answerState();
-    return { state: read, revision, term, appliedIndex: api.status().appliedIndex };
+    const { appliedIndex, totalKeys } = api.status();
+    return { state: read, revision, term, appliedIndex, totalKeys };
   });
   const leases = await readLeases(api, signal, options);
   const { revision } = position;
   const encoder = new RecordEncoder();
+  // This ends below 0 during a delete of several turns, whose keys still exist at the revision.
+  let missingKeys = totalKeys;
   for (let left: KeyRange | undefined = EVERYTHING; left !== undefined; ) {
     const limits = { maxKeys: STEP_MAX_KEYS, maxBytes: STEP_MAX_BYTES };
     const query = { ...left, ...limits, revision, reverse: false, keysOnly: false, countOnly: false };
@@ -61,9 +65,14 @@ export async function readState(
         value: encoder.keyValue(keyValue),
       })),
     );
+    missingKeys -= step.keyValues.length;
     left = step.next;
     await turn();
     signal.throwIfAborted();
+  }
+  if (missingKeys > 0) {
+    const damage = `it lacks ${missingKeys} of its ${totalKeys} keys`;
+    throw snapshotError(`the store of this member is damaged (${damage}): use another member`);
   }
   return { ...position, leases };
 }

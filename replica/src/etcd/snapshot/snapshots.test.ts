@@ -90,6 +90,14 @@ describe("a snapshot", () => {
     ]);
   });
 
+  it("is refused if the disk has lost a key (B7)", async () => {
+    await store.write(put("a", "1"), put("b", "1"));
+    const saving = store.save({
+      rangeStep: (query) => store.api.rangeStep({ ...query, start: Buffer.from("b") }),
+    });
+    await expect(saving).rejects.toThrow("is damaged (it lacks 1 of its 2 keys)");
+  });
+
   it("of 200,000 keys has the state at one revision while clients write", async () => {
     const keys = Array.from({ length: 200_000 }, (_, i) => `k${i}`);
     for (let at = 0; at < keys.length; at += 4000) {
