@@ -35,6 +35,25 @@ test("an intact store passes, with one record for each step that has no time", (
   expect(passOver(written().backend)).toEqual({ kind: "passed", steps: 6 });
 });
 
+test("a delete that takes several turns is no damage, also after a restart", () => {
+  const { backend } = written();
+  const store = new Store(backend);
+  store.openRevision();
+  store.deleteFirst({ start: a, end: b }, 1);
+  store.hideOpenRevision();
+  expect(store.crossCheck.step(() => false)).toEqual({ kind: "passed" });
+  backend.write(store.freeze().writes);
+  expect(passOver(backend)).toMatchObject({ kind: "passed" });
+});
+
+test("each pass counts the keys again (B7)", () => {
+  const store = new Store(written().backend);
+  store.compact(store.revision);
+  expect(store.crossCheck.step(() => false)).toEqual({ kind: "passed" });
+  store.overlay.delete("cur", a);
+  expect(store.crossCheck.step(() => false)).toMatchObject({ kind: "damaged" });
+});
+
 const lostEvent = (main: number): KvWrite => ({ table: "rev", key: encodeRevKey(main, 0), value: undefined });
 
 test.each<[string, KvWrite, string]>([

@@ -77,3 +77,10 @@ test.each([
     expect(() => [...directory.store.scan("idx", everything)]).toThrow("out of order");
   },
 );
+
+test("a replica that stops can end a walk", async () => {
+  const proceed = (): void => {
+    throw new Error("stopping");
+  };
+  await expect(checkDataFile(file, { walk: true, proceed })).rejects.toThrow("stopping");
+});
