@@ -40,6 +40,7 @@ export const storageMessages = defineMessages({
     level: "error",
     text: "a backup has found that store/ is damaged: {damage}",
     fields: { damage: "what is missing or outdated" },
+    repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
     meaning:
       "The disk has lost records. This member serves no more backups, and may give wrong answers to reads.",
     action:

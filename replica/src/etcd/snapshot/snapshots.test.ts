@@ -98,6 +98,12 @@ describe("a snapshot", () => {
     await expect(saving).rejects.toThrow("is damaged (it lacks 1 of its 2 keys)");
   });
 
+  it("may have more keys than the store counts, as during a delete of several turns", async () => {
+    await store.write(put("a", "1"), put("b", "1"));
+    const file = await store.save({ status: () => ({ ...store.api.status(), totalKeys: 1 }) });
+    expect(keysOf(readBbolt(file.subarray(0, -32)))).toHaveLength(2);
+  });
+
   it("of 200,000 keys has the state at one revision while clients write", async () => {
     const keys = Array.from({ length: 200_000 }, (_, i) => `k${i}`);
     for (let at = 0; at < keys.length; at += 4000) {
