@@ -131,7 +131,12 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/tracing",
-    imports: [...boundary, "replica/src/tracing/trace-parent.ts", "replica/src/tracing/types.ts"],
+    imports: [
+      ...boundary,
+      "proto/src/words",
+      "replica/src/tracing/trace-parent.ts",
+      "replica/src/tracing/types.ts",
+    ],
   },
   { name: "replica/src/tracing/types.ts", imports: [] },
   { name: "replica/src/tracing/trace-parent.ts", imports: [] },
