@@ -13,12 +13,14 @@ import { type CallerSocket, copyCallerTls } from "./caller-credentials.ts";
 import { createSocketPair } from "./socket-pair.ts";
 import { isTrailersOnly } from "./trailers-only.ts";
 
+/** Node.js keeps the options of HTTP/2 in 32 bits, so a larger one may become 0. */
+export const http2OptionMax = 2 ** 32 - 1;
 const endStreamFlag = 0x1;
 /**
  * No limit. Node.js 26.15 counts unread responses, and above 10 MB it would reset the other calls of the connection. The
  * number of streams and their windows limit this memory.
  */
-const maxSessionMemory = 2 ** 32 - 1;
+const maxSessionMemory = http2OptionMax;
 /** gRPC, but not gRPC-Web, whose trailers are a part of the body. */
 const grpcTypePattern = /^application\/grpc($|\+)/;
 

@@ -26,6 +26,7 @@ import { AccessCalls } from "./access-calls.ts";
 import { accessRoutes } from "./access-service.ts";
 import { Admission } from "./admission.ts";
 import { AllowedOrigins } from "./allowed-origins.ts";
+import { http2OptionMax } from "./bridge.ts";
 import { reportInternal } from "./call-context.ts";
 import type { ClientApi, PlainHandler } from "./client-api.ts";
 import { clusterRoutes } from "./cluster-service.ts";
@@ -108,8 +109,6 @@ const leaveMostMs = 1000;
 const maxHeaderBytes = 16 * 1024;
 /** Callers hold back further streams until others end. The limit on requests is in Admission. */
 const maxConcurrentStreams = 4096;
-/** Node.js keeps the options of an HTTP/2 server in 32 bits, so a larger one may become 0. */
-const http2OptionMax = 2 ** 32 - 1;
 const streamWindowBytes = 1024 * 1024;
 
 /** State of a server that accepts no new connections. */
