@@ -69,7 +69,10 @@ export async function recoverCluster(
   }
   if (interrupted !== undefined) throw await interruptionError(io, interrupted);
   const survivors: SurvivorReport[] = [];
-  for (const folder of folders) survivors.push(await inspect(io, resolve(io.cwd, folder)));
+  for (const folder of folders) {
+    context.progress(`checking all data in ${folder}`);
+    survivors.push(await inspect(io, resolve(io.cwd, folder)));
+  }
   const plan = planRecovery(survivors);
   if (flags.confirm === undefined) {
     await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors }, () =>
