@@ -12,7 +12,6 @@ import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
 const READ_MAX_BYTES = 4 * 1024 * 1024;
-const WHOLE_TABLE = { maxRecords: Number.POSITIVE_INFINITY, maxBytes: Number.POSITIVE_INFINITY };
 
 /**
  * The disk of a member whose cluster has lost its majority for good. All entries of its log count, also those whose
@@ -69,7 +68,8 @@ export class Survivor {
   /** Damage must show before a person chooses this disk and gives up the others (B7). */
   #verifyStore(): void {
     const { store } = this.#directory;
-    while (!store.scrubStep(WHOLE_TABLE).passed);
+    // Reading verifies the checksums. The cross-check reads the other tables.
+    for (const _ of store.scan("meta", { start: new Uint8Array(), end: undefined }));
     const check = this.applier.store.crossCheck.step(() => false);
     if (check.kind === "damaged") throw store.damaged(check.what);
   }

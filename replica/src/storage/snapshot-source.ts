@@ -86,7 +86,7 @@ export class LocalSnapshots implements SnapshotSource {
       await files.makeFolder(folder);
       step("snapshot: begin");
       await this.#copy(environment, file);
-      await this.#verifyCopy(environment, file);
+      this.#proceed();
       step("snapshot: copied");
       const meta = await readStoreMeta(this.#context, file);
       assert(meta, "a snapshot of a store to which nothing was applied");
@@ -96,6 +96,8 @@ export class LocalSnapshots implements SnapshotSource {
         sizeBytes: (await files.stat(file))?.sizeBytes ?? 0,
         checksum: await hashFile(files, file, () => this.#proceed()).then((hash) => hash.digest()),
       };
+      // LMDB writes past the page cache. The hash has read the file without blocking, so the walk rarely waits for the disk.
+      await this.#verifyCopy(environment, file);
       await this.discard();
       this.#current = { description, folder, file, readers: 0, unwanted: false };
       return description;

@@ -79,7 +79,8 @@ export function* findTreeDamage(
       yield;
       const nodes = readNodes(file, next);
       if (depth > 1) {
-        open.push(...childrenOf(next, nodes));
+        // A compacted file has its pages in the order of the keys. The kernel reads ahead only in that direction.
+        open.push(...childrenOf(next, nodes).reverse());
         continue;
       }
       tree.foundRecords += nodes.length;
