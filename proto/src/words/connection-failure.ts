@@ -18,7 +18,7 @@ const faultsByCode = {
 
 export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
 
-/** Replaces texts that are written for the users of a client, for a caller with other settings. */
+/** Texts to use instead of the default ones, such as to name a flag of the replica. */
 export type OwnWords = Readonly<Partial<Record<ConnectionFault | "no-tls" | "no-http2", string>>>;
 
 /** OpenSSL takes the first bytes of a plain answer for a record of TLS. The BoringSSL of Bun writes underscores. */

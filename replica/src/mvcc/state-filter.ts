@@ -25,7 +25,7 @@ export class StateFilter {
     this.#expectedKeys = expectedKeys;
   }
 
-  /** A change that was replaced by the revision is not needed. Any change of a key that has changed since may be. */
+  /** Selects the newest change of each key. If the key has changed after the revision, selects all of its remaining changes. */
   selects({ main, sub }: Revision, record: Uint8Array): boolean {
     // A long scan must not replace the cached states of the keys in use.
     const newest = this.#records.newestState(eventKey(record));
