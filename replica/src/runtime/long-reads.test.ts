@@ -87,3 +87,21 @@ test("a page of an older revision reports more keys only if that revision has so
   expect(await page(revision)).toMatchObject({ count: 1, more: false });
   expect(await page(undefined)).toMatchObject({ count: 1, more: true });
 });
+
+test("during a delete of several turns, a page does not take a key that was deleted earlier for a further key", async () => {
+  const store = new Store(new MemoryBackend());
+  const plain = { previous: false, expectedModRevision: undefined };
+  for (const key of ["a", "b", "x"].map((text) => Buffer.from(text)))
+    store.put({ key, value: key, lease: 0n, ...plain });
+  store.delete({ start: Buffer.from("b"), end: undefined, ...plain });
+  store.openRevision();
+  store.deleteFirst({ start: Buffer.from("x"), end: undefined }, 1);
+  store.hideOpenRevision();
+  const reads = new LongReads(systemClock, 1000, limits);
+  const page = await reads.range(
+    { store },
+    { ...request, limit: 1 },
+    { deadlineMs: systemClock.nowMs() + 60_000 },
+  );
+  expect(page).toMatchObject({ count: 1, more: false });
+});

@@ -100,7 +100,7 @@ export class LongReads {
     return { keyValues, count, more, revision };
   }
 
-  /** The rest of a range at an older revision may consist of keys that did not exist then. */
+  /** At an older revision, and during a long delete, the rest of a range may have only keys that don't exist at the revision. */
   async #isMore(
     machine: Pick<StateMachine, "store">,
     request: RangeRequest & { readonly revision: bigint },
@@ -108,7 +108,6 @@ export class LongReads {
   ): Promise<boolean> {
     let left: KeyRange | undefined = request;
     while (left !== undefined) {
-      if (request.revision === machine.store.revision) return true;
       const { start, end } = left;
       const step = machine.store.rangeStep({
         ...request,
