@@ -147,7 +147,7 @@ function isUnusableKey(thrown: unknown): thrown is Error {
   return thrown instanceof TypeError || thrown instanceof DOMException;
 }
 
-/** Throws an error again if neither the token nor the keys have caused it. */
+/** Explains why a token is refused. Rethrows errors that are not about the token or the keys. */
 function whyRefused(thrown: unknown, { audience }: Issuer): string {
   if (thrown instanceof errors.JWTExpired) return "it has expired";
   if (thrown instanceof errors.JWTClaimValidationFailed) {

@@ -10,7 +10,7 @@ export type CrossCheckStep =
   | { readonly kind: "damaged"; readonly what: string };
 
 interface StoreCounters {
-  /** The revision of the newest change, which may be open. */
+  /** The store's revision, or the next one while a change is unfinished. */
   readonly revision: number;
   readonly compacted: number;
   readonly liveKeys: number;
@@ -34,7 +34,7 @@ export class CrossCheck {
     this.#counters = counters;
   }
 
-  /** Checks at least one record, and continues until `isSpent` or the end of a pass. The next step then begins a new pass. */
+  /** Checks at least one record, and continues until `isSpent` or the end of a pass. A new pass follows each finished one. */
   step(isSpent: (records: number) => boolean): CrossCheckStep {
     const counters = this.#counters();
     this.#pass ??= { revision: counters.revision, unseenKeys: counters.liveKeys };

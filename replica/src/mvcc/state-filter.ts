@@ -13,7 +13,7 @@ export class StateFilter {
   readonly #records: HistoryRecords;
   readonly #revision: number;
   readonly #expectedKeys: number;
-  /** For each counted key that has changed after the revision, the position of its last selected change. */
+  /** Positions of changes that were counted as a key. The next change of the same key takes that count back. */
   readonly #counted = new Set<string>();
   #keys = 0;
   #isOutdated = false;

@@ -23,7 +23,7 @@ async function writeVersions(path: string): Promise<Buffer[]> {
   return versions;
 }
 
-/** The newest file with one page erased, with a flipped bit in its header, or as it was in an older file. */
+/** Yields copies of the newest file. In each, one page is erased, is outdated, or has a flipped bit in its header. */
 function* damagedFiles(versions: readonly Buffer[]): Generator<Buffer> {
   const intact = versions.at(-1)!;
   for (let at = 2 * pageBytes; at < intact.length; at += pageBytes) {

@@ -150,7 +150,7 @@ export class LocalSnapshots implements SnapshotSource {
     }
   }
 
-  /** Only a file that does not change can be checked for missing records. The copy lacks those that the store lacks. */
+  /** Counts the records in the copy, because the store keeps changing. A record that the store has lost is missing there, too. */
   async #verifyCopy(environment: Environment, file: string): Promise<void> {
     const proceed = (): void => this.#proceed();
     const check = await this.#context.machine.checkDataFile(file, { walk: true, isTemporary: true, proceed });

@@ -64,7 +64,7 @@ export class Chart {
       "aria-label": `${title}, by time`,
       "aria-orientation": "horizontal",
     });
-    // The first line is solid. On top, it would hide the dashed ones wherever their values are equal.
+    // Draw the solid line first, so that it does not hide dashed lines with the same values.
     this.#plot.append(this.#grid, ...this.#lines, this.#mark);
     this.root = element(
       "figure",
