@@ -34,6 +34,11 @@ export function checkAnswers(client: S3Client): void {
   };
 }
 
+/** S3 gives objects a strong ETag. Without one, an empty answer may be that of a proxy which has not asked the server. */
+export function isStrongTag(etag: string | undefined): boolean {
+  return etag !== undefined && etag !== "" && !etag.startsWith("W/");
+}
+
 /** Status 200 does not prove a change. S3 sends it before it joins the parts, and a proxy may send it with its own page. */
 async function checkSuccess(request: Request, response: Response): Promise<void> {
   // The SDK retries an error in the body, but finds it only if no white space follows.

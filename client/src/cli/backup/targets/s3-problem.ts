@@ -6,6 +6,11 @@ export function foreignAnswer(status: number | undefined): string {
   return `the answer (${status}) is not one of S3: check the server's address, and the proxies on the way`;
 }
 
+/** Describes a change that was confirmed and not made. */
+export function falseSuccess(state: "lacks" | "still has"): string {
+  return `the answer reports success, but the bucket ${state} the backup: check the proxies on the way`;
+}
+
 /** Some errors of the SDK have only a name. */
 export function s3Problem(error: unknown): string {
   const { name, message } = error as Error;

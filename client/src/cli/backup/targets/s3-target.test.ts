@@ -30,7 +30,7 @@ class ObjectServer {
   hidesCuts = false;
   /** Maps the requested offset of a download to the one that the server uses. 0 means that it ignores the range. */
   rangeStart = (asked: number): number => asked;
-  /** Headers of a download. Not every server sends an ETag. */
+  /** Headers of a download, and of the answer to a small upload. Not every server sends an ETag. */
   objectHeaders: Record<string, string> = { etag: '"object"' };
   /** Further XML in the last page of a listing. */
   listEnd = "";
@@ -111,7 +111,7 @@ class ObjectServer {
       response.writeHead(204).end();
     } else if (request.method === "PUT") {
       this.objects.set(pathname, body);
-      response.writeHead(200, { etag: '"object"' }).end();
+      response.writeHead(200, this.objectHeaders).end();
     } else if (query.has("continuation-token") && this.laterPages !== undefined) {
       response.end(this.laterPages);
     } else if (query.has("list-type")) {
@@ -262,6 +262,29 @@ describe("backups in S3", () => {
     await expect.soft(write(Buffer.from("small"))).rejects.toThrow(foreign);
     server.intercept = () => [200, "<html><body>Back soon</body></html>"];
     await expect.soft(target.delete("name")).rejects.toThrow(foreign);
+  });
+
+  it("don't count as written, deleted or present if a proxy answers with status 200 and no body", async () => {
+    await write(Buffer.from("small"), 4);
+    const { name } = (await target.list())[0]!;
+    server.intercept = ({ method }) => (method === "GET" ? undefined : [200, ""]);
+    await expect.soft(write(Buffer.from("small"))).rejects.toThrow("the bucket lacks the backup");
+    await expect.soft(target.delete(name)).rejects.toThrow("the bucket still has the backup");
+    expect.soft(await target.has!(entry)).toBe(false);
+    server.intercept = () => [200, ""];
+    await expect.soft(write(Buffer.from("small"))).rejects.toThrow(/^can't write .* is not one of S3/);
+  });
+
+  it("are looked up after a change only if the answer is unlike that of S3", async () => {
+    await write(Buffer.from("small"));
+    await target.delete("name");
+    expect(server.requests).toHaveLength(2);
+    server.objectHeaders = {};
+    await write(Buffer.from("small"), 6);
+    server.intercept = ({ method }) => (method === "GET" ? undefined : [200, ""]);
+    await target.delete("name");
+    expect(await target.has!(entry)).toBe(true);
+    expect(server.requests.filter((request) => request.startsWith("GET"))).toHaveLength(3);
   });
 
   it("name the error of a part, also if the parts can't be removed", async () => {

@@ -11,8 +11,9 @@ import { CliError, exitCodes } from "../../exit-codes.ts";
 import { BackupError } from "../backup-error.ts";
 import { sizeText } from "../byte-progress.ts";
 import { type BackupEntry, entryFromName, isRenamed, nameOf } from "./backup-name.ts";
+import { isStrongTag } from "./s3-answers.ts";
 import { openS3Client, type S3ClientOptions } from "./s3-client.ts";
-import { foreignAnswer, s3Problem } from "./s3-problem.ts";
+import { falseSuccess, foreignAnswer, s3Problem } from "./s3-problem.ts";
 import { S3Upload } from "./s3-upload.ts";
 import type { BackupSink, BackupTarget } from "./target.types.ts";
 
@@ -72,34 +73,45 @@ class S3Target implements BackupTarget {
   }
 
   async list(leaveOut?: (name: string) => void): Promise<readonly BackupEntry[]> {
-    const { bucket: Bucket, folder } = this.#place;
     const entries: BackupEntry[] = [];
+    for (const [name, bytes] of await this.#request("list", () => this.#sizes(""))) {
+      const entry = entryFromName(name, bytes);
+      if (entry !== undefined) entries.push(entry);
+      else if (isRenamed(name)) leaveOut?.(name);
+    }
+    return entries;
+  }
+
+  /** Checks a doubtful answer. Unlike the answer to a HEAD request, a listing has a body that shows its origin. */
+  async #isListed(name: string): Promise<boolean> {
+    return (await this.#sizes(name)).has(name);
+  }
+
+  /** The size of each object in the folder whose name has this prefix. */
+  async #sizes(prefix: string): Promise<ReadonlyMap<string, number>> {
+    const { bucket: Bucket, folder } = this.#place;
+    const sizes = new Map<string, number>();
     for (let token: string | undefined; ; ) {
       const command = new ListObjectsV2Command({
         Bucket,
-        Prefix: folder,
+        Prefix: `${folder}${prefix}`,
         Delimiter: "/",
         ...(token !== undefined && { ContinuationToken: token }),
       });
-      const { $metadata, ...page } = await this.#request("list", () => this.#client.send(command));
+      const { $metadata, ...page } = await this.#client.send(command);
       // A proxy that loses its server after the header may send an empty body. The SDK takes that for the last page.
       if (Object.values(page).every((field) => field === undefined)) {
-        throw new BackupError(`can't list ${this.name}: ${foreignAnswer($metadata.httpStatusCode)}`);
+        throw new Error(foreignAnswer($metadata.httpStatusCode));
       }
-      for (const { Key = "", Size = 0 } of page.Contents ?? []) {
-        const name = Key.slice(folder.length);
-        const entry = entryFromName(name, Size);
-        if (entry !== undefined) entries.push(entry);
-        else if (isRenamed(name)) leaveOut?.(name);
-      }
+      for (const { Key = "", Size = 0 } of page.Contents ?? []) sizes.set(Key.slice(folder.length), Size);
       // Some servers send a token with the last page, too. An empty or repeated one would list the same page for ever.
       const next = page.NextContinuationToken;
       if (page.IsTruncated !== false && next && next !== token) {
         token = next;
         continue;
       }
-      if (page.IsTruncated !== true) return entries;
-      throw new BackupError(`can't list ${this.name}: the server sends only a part, and not how to go on`);
+      if (page.IsTruncated !== true) return sizes;
+      throw new Error("the server sends only a part, and not how to go on");
     }
   }
 
@@ -108,8 +120,8 @@ class S3Target implements BackupTarget {
     const command = new HeadObjectCommand({ Bucket, Key: `${folder}${nameOf(entry)}` });
     return this.#request("look into", async () => {
       try {
-        await this.#client.send(command);
-        return true;
+        const { ETag } = await this.#client.send(command);
+        return isStrongTag(ETag) || (await this.#isListed(nameOf(entry)));
       } catch (error) {
         if ((error as Error).name === "NotFound") return false;
         throw error;
@@ -121,7 +133,9 @@ class S3Target implements BackupTarget {
     const { place, bucket: Bucket, folder } = this.#place;
     const name = nameOf(entry);
     const target = { Bucket, Key: `${folder}${name}` };
-    return new S3Upload(this.#client, target, `${place.replace(/\/+$/, "")}/${name}`);
+    return new S3Upload(this.#client, target, `${place.replace(/\/+$/, "")}/${name}`, () =>
+      this.#isListed(name),
+    );
   }
 
   /** Continues behind the last byte if the connection breaks, or if an answer ends before `listedBytes`. */
@@ -132,7 +146,7 @@ class S3Target implements BackupTarget {
       const answer = await this.#request(`read ${name} from`, () => this.#get(name, received, etag));
       if (answer === undefined) return;
       // A proxy may weaken the tag, and a weak one never satisfies If-Match (RFC 9110 §13.1.1).
-      if (!answer.ETag?.startsWith("W/")) etag ??= answer.ETag;
+      if (isStrongTag(answer.ETag)) etag ??= answer.ETag;
       let position = firstByteOf(answer, received);
       try {
         for await (const chunk of answer.Body as AsyncIterable<Uint8Array>) {
@@ -174,7 +188,8 @@ class S3Target implements BackupTarget {
     const { bucket: Bucket, folder } = this.#place;
     const command = new DeleteObjectCommand({ Bucket, Key: `${folder}${name}` });
     try {
-      await this.#client.send(command);
+      const { httpStatusCode } = (await this.#client.send(command)).$metadata;
+      if (httpStatusCode !== 204 && (await this.#isListed(name))) throw new Error(falseSuccess("still has"));
     } catch (cause) {
       // Unlike AWS, Google Cloud Storage reports a missing object, such as when a request is repeated.
       if ((cause as Error).name !== "NoSuchKey") throw this.#error(`delete ${name} in`, cause);

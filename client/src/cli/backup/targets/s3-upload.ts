@@ -3,7 +3,8 @@ import { PassThrough } from "node:stream";
 import type { S3Client } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { BackupError } from "../backup-error.ts";
-import { s3Problem } from "./s3-problem.ts";
+import { isStrongTag } from "./s3-answers.ts";
+import { falseSuccess, s3Problem } from "./s3-problem.ts";
 import type { BackupSink } from "./target.types.ts";
 
 /** S3 takes at most 10,000 parts, so a backup may have 300 GiB. Two parts are in memory while they are sent. */
@@ -14,13 +15,15 @@ const PARTS_AT_ONCE = 2;
 export class S3Upload implements BackupSink {
   readonly name: string;
   readonly #body = new PassThrough();
-  readonly #done: Promise<unknown>;
+  readonly #done: Promise<void>;
   #failure: unknown;
 
+  /** @param isListed asks the bucket whether it has the object */
   constructor(
     client: S3Client,
     { Bucket, Key }: { readonly Bucket: string; readonly Key: string },
     name: string,
+    isListed: () => Promise<boolean>,
   ) {
     this.name = name;
     const upload = new Upload({
@@ -30,7 +33,10 @@ export class S3Upload implements BackupSink {
       queueSize: PARTS_AT_ONCE,
       leavePartsOnError: false,
     });
-    this.#done = upload.done();
+    this.#done = upload.done().then(async ({ ETag }) => {
+      if (isStrongTag(ETag) || (await isListed())) return;
+      throw new Error(falseSuccess("lacks"));
+    });
     this.#done.catch((error: unknown) => {
       this.#failure = error;
       this.#body.destroy();
