@@ -259,8 +259,8 @@ function certificateExpires(timing: Timing): Alert {
     for: timing.duration("10m"),
     summary: `A TLS certificate of ${aStore} expires`,
     description:
-      `The certificate of ${aStore} for {{ $labels.port }} is valid for another ` +
-      "{{ $value | humanizeDuration }}. Without a new one, its connections end.",
+      `The certificate of ${aStore} for {{ $labels.port }} expires soon or has expired ` +
+      "(time left: {{ $value | humanizeDuration }}). After its end, new connections fail.",
     fires: [
       {
         series: endsAfter(20, "members"),

@@ -214,7 +214,7 @@ groups:
           severity: warning
         annotations:
           summary: A TLS certificate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} expires
-          description: The certificate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} for {{ $labels.port }} is valid for another {{ $value | humanizeDuration }}. Without a new one, its connections end.
+          description: "The certificate of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} for {{ $labels.port }} expires soon or has expired (time left: {{ $value | humanizeDuration }}). After its end, new connections fail."
           runbook: docs/runbooks/replicas.md#rstorecertificateexpires
       - alert: RstoreCertificateProblem
         expr: max by (namespace, store, replica) (rstore_replica_problem{kind="certificate"}) == 1
