@@ -1,12 +1,14 @@
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
+import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import { expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import type { Client } from "./client.ts";
 import { readBackup } from "./read-backup.ts";
 import { clientOf, closedUrl, ends, failure, replica } from "./testing/client-harness.ts";
-import type { FakeReplica } from "./testing/fake-replica.ts";
+import { type FakeReplica, wireError } from "./testing/fake-replica.ts";
 
 /** The first member leads. Each one puts its id into its answer. */
 async function members(...ids: readonly bigint[]): Promise<readonly FakeReplica[]> {
@@ -75,12 +77,53 @@ test.each([
   },
 );
 
-test("without a majority, the error is that of a member that answers, and not of one that is down", async () => {
-  const survivor = await replica({
-    readBackup: () => {
-      throw new ConnectError("no leader confirmed the read", Code.DeadlineExceeded);
+function refuseAsDamaged(): never {
+  throw wireError(Reason.NOT_READY, Outcome.NOT_APPLIED, { subject: DAMAGED_STORE });
+}
+
+function refuseWithoutLeader(): never {
+  throw new ConnectError("no leader confirmed the read", Code.DeadlineExceeded);
+}
+
+test("a backup is not retried if the only member is damaged (B7)", async () => {
+  const readBackup = vi.fn(refuseAsDamaged);
+  await expect(partsFrom([await replica({ readBackup })])).rejects.toThrow("NOT_READY");
+  expect(readBackup).toHaveBeenCalledOnce();
+});
+
+test("after damage, other URLs get only the usual timeout, since they may name the same member (B7)", async () => {
+  const damaged = await replica({
+    async *readBackup() {
+      yield create(ReadBackupResponseSchema, { part: { case: "begin", value: {} } });
+      refuseAsDamaged();
     },
   });
+  const { calls } = clientOf([await closedUrl(), damaged]);
+  const ending = new AbortController();
+  const onBreak = vi.fn(() => ending.abort());
+  const parts = readBackup(
+    calls,
+    {},
+    { timeoutMs: 10_000, patienceMs: 60_000, signal: ending.signal, onBreak },
+  );
+  await parts.next();
+  await failure(parts.next());
+  expect(onBreak).toHaveBeenCalledWith(damaged.url, expect.stringContaining("NOT_READY"), 10_000);
+});
+
+test("a backup comes from another member if the only given one is damaged (B7)", async () => {
+  const damaged = await replica({ readBackup: refuseAsDamaged });
+  const all = [...(await members(1n)), damaged];
+  const listMembers = () => ({ members: all.map(({ url }, i) => ({ id: BigInt(i + 1), clientUrl: url })) });
+  damaged.hooks.cluster = { listMembers };
+  expect(await partsOf(clientOf([damaged], { discover: true }))).toEqual(["begin", 1n]);
+});
+
+test.each([
+  ["has no leader", refuseWithoutLeader, "no leader"],
+  ["is damaged", refuseAsDamaged, "NOT_READY"],
+])("the error is that of a member that %s, and not of one that is down", async (_, refuse, message) => {
+  const survivor = await replica({ readBackup: refuse });
   const down = await closedUrl();
   const { calls } = clientOf([down, survivor]);
   // The survivor is asked first, and the time is over when the other endpoint has failed.
@@ -90,5 +133,5 @@ test("without a majority, the error is that of a member that answers, and not of
   });
   ends.push(() => vi.restoreAllMocks());
   const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
-  expect((await failure(readBackup(calls, {}, options).next())).message).toContain("no leader");
+  expect((await failure(readBackup(calls, {}, options).next())).message).toContain(message);
 });

@@ -5,6 +5,7 @@ import {
   type ReadBackupResponse,
 } from "@rstore/proto/rstore/v1/backup";
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
+import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
@@ -21,6 +22,8 @@ interface ReadBackupOptions {
   /** How long no replica may answer after that. */
   readonly patienceMs: number;
   readonly signal: AbortSignal;
+  /** Called when an answer that had begun fails, before the wait for another one. */
+  readonly onBreak?: (url: string, why: string, waitMs: number) => void;
 }
 
 interface Failure {
@@ -35,7 +38,7 @@ interface Failure {
 export async function* readBackup(
   calls: Calls,
   request: MessageInitShape<typeof ReadBackupRequestSchema>,
-  { timeoutMs, patienceMs, signal }: ReadBackupOptions,
+  { timeoutMs, patienceMs, signal, onBreak }: ReadBackupOptions,
 ): AsyncGenerator<BackupPart, void, undefined> {
   const { endpoints, closed } = calls;
   const ending = AbortSignal.any([signal, closed]);
@@ -45,6 +48,7 @@ export async function* readBackup(
   let withoutRests = false;
   /** The error since the last part that explains most. */
   let failure: Failure | undefined;
+  const damagedUrls = new Set<string>();
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
     const nowMs = performance.now();
@@ -70,7 +74,6 @@ export async function* readBackup(
         // If this replica fails.
         withoutRests = true;
         yield part;
-        untilMs = performance.now() + patienceMs;
       }
       if (!isSwitching) return;
     } catch (thrown) {
@@ -79,6 +82,18 @@ export async function* readBackup(
       // Another replica may be newer, or may have kept more history.
       const isOthers = error.reason === "unimplemented" || error.reason === "compacted";
       if (!passes(error) && !(isOthers && attempts < endpoints.urls.length)) throw finalError(error);
+      const isDamaged = error.facts.subject === DAMAGED_STORE;
+      if (isDamaged) {
+        damagedUrls.add(endpoint.url);
+        await calls.discoverIfAlone(ending);
+        if (endpoints.urls.every((url) => damagedUrls.has(url))) throw finalError(error);
+      }
+      if (attempts === 0) {
+        // The remaining URLs may name the damaged member, too, which is about to end.
+        const waitMs = isDamaged ? timeoutMs : patienceMs;
+        untilMs = performance.now() + waitMs;
+        onBreak?.(endpoint.url, error.message, waitMs);
+      }
       endpoints.failed(endpoint, performance.now());
       const weight = weightOf(error, endpoint);
       if (failure === undefined || weight >= failure.weight) failure = { error, weight };
@@ -106,9 +121,10 @@ function givenEndpoint(endpoints: Endpoints, nowMs: number): Endpoint {
   return leader ?? endpoints.follower(nowMs);
 }
 
-/** A missing majority explains more than an endpoint that is down, and a given endpoint more than a learned one. */
-function weightOf({ reason }: AttemptError, { configured }: Endpoint): number {
-  return reason === "no-leader" || reason === "deadline-exceeded" ? 2 : Number(configured);
+/** A missing majority or damage explains more than an endpoint that is down, and a given endpoint more than a learned one. */
+function weightOf({ reason, facts }: AttemptError, { configured }: Endpoint): number {
+  if (reason === "no-leader" || reason === "deadline-exceeded") return 3;
+  return facts.subject === DAMAGED_STORE ? 2 : Number(configured);
 }
 
 function isLeader(header: ResponseHeader | undefined): boolean {

@@ -1,3 +1,4 @@
+import { missingKeysText } from "./damage-texts.ts";
 import type { Revision } from "./history.ts";
 import type { HistoryRecords } from "./history-records.ts";
 import { decodeEventState, eventKey } from "./records.ts";
@@ -43,8 +44,7 @@ export class StateFilter {
   /** After the last change: why the selected ones are not the whole state. Only a damaged store has a reason (B7). */
   get damage(): string | undefined {
     if (this.#isOutdated) return "a key is older than one of its changes";
-    const missing = this.#expectedKeys - this.#keys;
-    return missing > 0 ? `it lacks ${missing} of its ${this.#expectedKeys} keys` : undefined;
+    return missingKeysText(this.#keys, this.#expectedKeys);
   }
 
   #countChanged(main: number, sub: number, record: Uint8Array): void {

@@ -178,13 +178,15 @@ describe("the history that a backup reads while the store changes", () => {
     }
   });
 
-  it("logs the damage that it finds", () => {
+  it("logs the damage that it finds, and marks the refusal as lasting", () => {
     const source = new Source(1);
     source.store.put(putOf("a"));
     source.store.overlay.delete("cur", bytesFromText("a"));
     const log = { record: vi.fn() } as unknown as Logger;
     const reader = new HistoryReader({ machine: source, isFull: () => false, limits, log }, 0n);
-    expect(() => reader.step(() => {})).toThrow("is damaged");
+    expect(() => reader.step(() => {})).toThrow(
+      expect.objectContaining({ detail: { subject: "damaged_store" } }),
+    );
     expect(log.record).toHaveBeenCalledWith("store.incomplete", { damage: "it lacks 1 of its 1 keys" });
   });
 

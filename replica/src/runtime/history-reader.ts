@@ -1,4 +1,6 @@
+import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import type { Logger } from "../log.ts";
+import { damagedStoreText } from "../mvcc/damage-texts.ts";
 import type { Revision } from "../mvcc/history.ts";
 import type { StateFilter } from "../mvcc/state-filter.ts";
 import { StepMeter } from "../mvcc/step-budget.ts";
@@ -23,7 +25,7 @@ interface HistoryReaderParts {
 const damagedStores = new WeakMap<Store, string>();
 
 function damageRefusal(damage: string): ReplicaError {
-  return new ReplicaError("not-ready", `the store of this member is damaged (${damage}): use another member`);
+  return new ReplicaError("not-ready", damagedStoreText(damage), { detail: { subject: DAMAGED_STORE } });
 }
 
 /**
@@ -93,7 +95,7 @@ export class HistoryReader implements HistoryCursor {
     const damage = this.#filter?.damage;
     if (damage === undefined) return false;
     damagedStores.set(this.#store, damage);
-    // The caller turns to another member and succeeds, so it does not report the damage.
+    // The caller turns to another member and succeeds, so the damage is easily overlooked.
     this.#parts.log?.record("store.incomplete", { damage });
     throw damageRefusal(damage);
   }

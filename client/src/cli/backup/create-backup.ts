@@ -76,8 +76,10 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     clusterId: after === undefined ? 0n : BigInt(`0x${after.clusterId}`),
     consistency: serializable ? Consistency.SERIALIZABLE : Consistency.LINEARIZABLE,
   };
+  const onBreak = (url: string, why: string, waitMs: number): void =>
+    options.say(`the backup from ${url} broke off: ${why}. Trying again for up to ${waitMs / 1000} s`);
   try {
-    yield* readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal });
+    yield* readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
   } catch (error) {
     if (signal.aborted) throw new BackupError("the backup was interrupted", { cause: error });
     if (!serializable || !(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
@@ -97,7 +99,7 @@ export async function writeBackup(
     for await (const part of parts) {
       switch (part.case) {
         case "begin":
-          if (backup !== undefined) options.say("the replica failed: another one answers from the start");
+          if (backup !== undefined) options.say("the backup starts again from the beginning");
           if (options.serializable && part.value.header?.leaderId === 0n) {
             options.say(staleNote(part.value.header.memberId, part.value.revision));
           }

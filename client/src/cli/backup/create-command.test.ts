@@ -205,6 +205,23 @@ test("a serializable increment at a member that is behind the last backup blames
   });
 });
 
+test("a backup that breaks off says once why it waits, and for how long", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-break-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  let calls = 0;
+  const { url } = await replica({
+    async *readBackup(request) {
+      if (++calls === 1) yield (await readBackup(request).next()).value!;
+      if (calls <= 2) throw wireError(Reason.SHUTTING_DOWN, Outcome.NOT_APPLIED);
+      yield* readBackup(request);
+    },
+  });
+  const result = await runCli(["--endpoints", url, "backup", "create", folder]);
+  expect(result).toMatchObject({ code: 0 });
+  expect(result.stderr.match(/SHUTTING_DOWN.*for up to 60 s/g)).toHaveLength(1);
+  expect(result.stderr).toContain(url);
+});
+
 describe("a signal ends a backup", () => {
   test.each(["SIGINT", "SIGTERM"] as const)("whose member stalls, and leaves no file: %s", async (signal) => {
     const folder = mkdtempSync(join(tmpdir(), "rstore-signal-"));

@@ -1,4 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { damagedStoreText, missingKeysText } from "../../mvcc/damage-texts.ts";
 import type { KeyRange } from "../../mvcc/types.ts";
 import type { CallOptions, ReadOptions, ReplicaApi } from "../../runtime/replica-api.ts";
 import { RecordEncoder } from "./record-encoder.ts";
@@ -49,8 +50,8 @@ export async function readState(
   const leases = await readLeases(api, signal, options);
   const { revision } = position;
   const encoder = new RecordEncoder();
-  // This ends below 0 during a delete of several turns, whose keys still exist at the revision.
-  let missingKeys = totalKeys;
+  // This ends above `totalKeys` during a delete of several turns, whose keys still exist at the revision.
+  let foundKeys = 0;
   for (let left: KeyRange | undefined = EVERYTHING; left !== undefined; ) {
     const limits = { maxKeys: STEP_MAX_KEYS, maxBytes: STEP_MAX_BYTES };
     const query = { ...left, ...limits, revision, reverse: false, keysOnly: false, countOnly: false };
@@ -65,15 +66,13 @@ export async function readState(
         value: encoder.keyValue(keyValue),
       })),
     );
-    missingKeys -= step.keyValues.length;
+    foundKeys += step.keyValues.length;
     left = step.next;
     await turn();
     signal.throwIfAborted();
   }
-  if (missingKeys > 0) {
-    const damage = `it lacks ${missingKeys} of its ${totalKeys} keys`;
-    throw snapshotError(`the store of this member is damaged (${damage}): use another member`);
-  }
+  const damage = missingKeysText(foundKeys, totalKeys);
+  if (damage !== undefined) throw snapshotError(damagedStoreText(damage));
   return { ...position, leases };
 }
 
