@@ -83,6 +83,17 @@ describe.each(transports)("one port speaks %s", (_name, createTransport) => {
   });
 });
 
+it.each([
+  ["rstore.v1.KvService/Get", '{"key":"YQ=="}', 200],
+  ["rstore.v1.KvService/Get", "{}", 400],
+  ["rstore.v1.MaintenanceService/Status", "{}", 200],
+])("forbids caches to keep the response to a GET of %s with %s", async (method, message, status) => {
+  const query = new URLSearchParams({ encoding: "json", message });
+  const response = await fetch(`${harness.baseUrl}/${method}?${query}`);
+  await response.arrayBuffer();
+  expect([response.status, response.headers.get("cache-control")]).toEqual([status, "no-store"]);
+});
+
 describe.each([true, false])("an error that can't be encoded (fast path: %s)", (fastPath) => {
   it("ends only the call, and not the process", async () => {
     await harness.close();

@@ -238,6 +238,8 @@ class Exchange {
 
   #addHeaders(header: Headers): void {
     header.set(requestIdHeader, this.#context.id);
+    // Connect permits reads by GET. A proxy that caches them would serve stale values.
+    if (this.request.method === "GET") header.set("cache-control", "no-store");
     if (this.route.streaming) {
       for (const [name, value] of Object.entries(streamHeaders)) header.set(name, value);
     }
