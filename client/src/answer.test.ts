@@ -27,6 +27,15 @@ test("HTTP 429 of a proxy does not suggest that the address is wrong", () => {
   });
 });
 
+test.each([
+  [301, "redirects the request"],
+  [308, "redirects the request"],
+  [401, "refuses access"],
+  [403, "refuses access"],
+])("HTTP %i says that a proxy %s", (status, text) => {
+  expect(errorOf(status).message).toContain(`a proxy or another server there ${text}`);
+});
+
 test("an error of a gateway is not taken for that of a replica because it has a field `code`", () => {
   const { message } = errorOf(401, "application/json", '{"code":"UNAUTHORIZED","message":"no key"}');
   expect(message).toContain("https://a answered HTTP 401");

@@ -15,9 +15,9 @@ function responseOf(body: Uint8Array, headers: Record<string, string> = {}): Res
   return new Response(body.slice(), { headers: { "content-type": "application/proto", ...headers } });
 }
 
-function clientWith(fetch: (url: string) => Response): Client {
+function clientWith(fetch: (url: string) => Response, options: { exactlyOnce?: boolean } = {}): Client {
   vi.stubGlobal("fetch", async (url: string) => fetch(url));
-  const client = new Client({ endpoints: ["http://a:4001"], discover: false });
+  const client = new Client({ endpoints: ["http://a:4001"], discover: false, ...options });
   onTestFinished(() => {
     client.close();
     vi.unstubAllGlobals();
@@ -34,6 +34,20 @@ test.each<Record<string, string>>([{}, { "content-length": "" }, { "content-leng
     expect(await client.range({ prefix: "a/", countOnly: true })).toMatchObject({ count: 2n });
   },
 );
+
+test("a redirect to a login page is reported without its query, and a redirect to a replica is followed", async () => {
+  const redirected = (url: string, response: Response) =>
+    Object.defineProperties(response, { redirected: { value: true }, url: { value: url } });
+  const responses = [
+    redirected("http://a/login?state=1", responseOf(new Uint8Array(1), { "content-type": "text/html" })),
+    redirected("http://b/", responseOf(new Uint8Array(0), { "content-length": "0" })),
+  ];
+  const client = clientWith(() => responses.shift()!, { exactlyOnce: false });
+  await expect(client.put("a", "1")).rejects.toThrow(
+    "redirects to the page http://a/login; this client sends no cookies",
+  );
+  expect(await client.range({ prefix: "a/" })).toMatchObject({ count: 0n });
+});
 
 test("a range is read again if it is shorter than its content-length, unless a proxy has compressed it", async () => {
   const rangeOf = (count: bigint) => toBinary(RangeResponseSchema, create(RangeResponseSchema, { count }));
@@ -100,5 +114,6 @@ test.each([
   });
   const message = await client.put("k", "v").then(String, String);
   expect(message).toContain("allows this page's origin");
+  expect(message).toContain("the browser's console shows the cause");
   expect(message.includes("trusts its certificate")).toBe(isAdvised);
 });

@@ -117,7 +117,7 @@ class FetchConnection implements ReplicaConnection, Channel {
     await pause(farewellMaxMs, ended.signal).catch(() => {});
   }
 
-  #fetch(
+  async #fetch(
     path: string,
     {
       body,
@@ -129,7 +129,7 @@ class FetchConnection implements ReplicaConnection, Channel {
       "signal" | "keepalive"
     >,
   ): Promise<Response> {
-    return fetch(`${this.#url}${path}`, {
+    const response = await fetch(`${this.#url}${path}`, {
       method: "POST",
       headers: { ...headers, "content-type": type, "connect-protocol-version": "1" },
       body: body as Uint8Array<ArrayBuffer>,
@@ -137,6 +137,11 @@ class FetchConnection implements ReplicaConnection, Channel {
       cache: "no-store",
       ...rest,
     });
+    if (response.redirected && response.ok && response.headers.get("content-type")?.startsWith("text/html")) {
+      await response.body?.cancel();
+      throw redirectedToPage(this.#url, response.url);
+    }
+    return response;
   }
 
   #errorFrom(cause: unknown, timeout?: AbortSignal, hasPart = false): AttemptError {
@@ -150,7 +155,8 @@ class FetchConnection implements ReplicaConnection, Channel {
     const trust = this.#url.startsWith("https:") ? ", and that the browser trusts its certificate" : "";
     const why = this.#closing.signal.aborted
       ? "the client was closed"
-      : `${messageOf(cause)}; check that the replica runs and allows this page's origin${trust}`;
+      : `${messageOf(cause)}; check that the replica runs and allows this page's origin${trust}` +
+        " (the browser's console shows the cause)";
     // A browser does not report whether the request was sent.
     return new AttemptError("unavailable", `the request to ${this.#url} failed: ${why}`, {
       applied: "maybe",
@@ -199,6 +205,13 @@ function isCutShort({ headers }: Response, bodyBytes: number): boolean {
 
 function cutOff(url: string): AttemptError {
   const message = `the connection to ${url} ended before the response was complete`;
+  return new AttemptError("unavailable", message, { applied: "maybe", endpointFailed: true });
+}
+
+/** The query of the page is left out, because that of a login may contain secrets. */
+function redirectedToPage(url: string, pageUrl: string): AttemptError {
+  const [page] = pageUrl.split("?");
+  const message = `${url} redirects to the page ${page}; this client sends no cookies for the login of a proxy`;
   return new AttemptError("unavailable", message, { applied: "maybe", endpointFailed: true });
 }
 
