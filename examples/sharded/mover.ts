@@ -64,6 +64,8 @@ export class Mover {
   }
 
   async #begin(shard: string, before: Place | undefined, store: string): Promise<Place | undefined> {
+    // Throws if any address is malformed. The list "a, b" would give shards to the name "b", which can't be corrected.
+    for (const address of this.#map.stores) this.#stores.at(address);
     const place = { store, epoch: (before?.epoch ?? 0) + 1, from: before?.store ?? "" };
     // If the new store does not answer, this fails, and the shard stays where it is.
     const isAccepted = await this.#stores.at(store).transact(async (tx) => {

@@ -18,7 +18,11 @@ export class Stores {
   at(address: string): Keyspace {
     let store = this.#stores.get(address);
     if (store === undefined) {
-      store = new Client({ endpoints: address.split(",") }).prefix("sharded/");
+      const endpoints = address.split(",");
+      if (endpoints.includes("")) {
+        throw new Error(`"${address}" lacks a URL beside a comma: remove the space or the comma in the list`);
+      }
+      store = new Client({ endpoints }).prefix("sharded/");
       this.#stores.set(address, store);
     }
     return store;

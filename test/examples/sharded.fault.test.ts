@@ -171,6 +171,21 @@ describe("examples/sharded", () => {
     expect(ofAnotherMap.problem).toContain("refuses shards");
   });
 
+  it.each([
+    ["http://127.0.0.1:1,", "remove the space or the comma"],
+    [",http://127.0.0.1:1", "remove the space or the comma"],
+    ["htp://127.0.0.1:1", "not an http or https URL"],
+  ])("moves no shard while the list has the malformed address %s", async (address, problem) => {
+    const keys = store().client().prefix(`malformed/${address}/`);
+    await keys.put("stores", `${address} ${urlOf(store())}`);
+    const stores = new Stores();
+    const separate = { at: (one: string) => stores.at(one).prefix(`${address}/`) };
+    const mover = new Mover(await ShardMap.open(keys), separate as Stores);
+    await mover.settleAll();
+    expect((await keys.range({ prefix: "shards/", countOnly: true })).count).toBe(0n);
+    expect(mover.problem).toContain(problem);
+  });
+
   it("reports a silent store after its first shard, without waiting for all the others", async () => {
     const keys = store().client().prefix("silent/");
     await keys.put("stores", "http://silent");
