@@ -134,6 +134,18 @@ describe("references in the documents", () => {
     expect(selectors.length).toBeGreaterThan(0);
     expect(selectors.filter((labels) => !labels.includes("app.kubernetes.io/name=rstore"))).toEqual([]);
   });
+  it("a rollback of the operator names its revision", () => {
+    // Each change of a value is a revision, so the previous revision often has the same operator.
+    const revisions = documents.flatMap(({ text }) =>
+      [...text.matchAll(/helm rollback rstore ?([^\s`]*)/g)].map(([, revision]) => revision),
+    );
+    expect([...new Set(revisions)]).toEqual(["REVISION"]);
+  });
+  it("the way back to operator 0.1.0 switches TLS off on every port", () => {
+    expect(specsIn(readRepositoryFile("docs/guide/install.md"))).toContainEqual({
+      tls: { members: "Disabled", clients: "Disabled", metrics: "Disabled" },
+    });
+  });
   it("docs/faults.md has one row for every fault id that code, tests and decisions use", () => {
     const texts = [
       ...loadSources(["replica", "operator", "client", "charts", "test"]),
