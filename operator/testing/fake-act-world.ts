@@ -118,4 +118,4 @@ export async function correctDrift(context: ActContext): Promise<readonly unknow
 }
 
 /** Calls that change something. */
-export const writes = (calls: readonly string[]) => calls.filter((call) => !call.startsWith("read"));
+export const writes = (calls: readonly string[]) => calls.filter((call) => !/^(read|list) /.test(call));

@@ -51,6 +51,22 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
   return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
 }
 
+/**
+ * Whether members that were observed as live may be evicted against the planned budget: it is higher than the present
+ * one, it marks another process, or an earlier eviction has not yet taken effect. A change of voters then waits for a
+ * later observation (E18).
+ */
+export function mayMissEvictions(view: View, planned: readonly Step[]): boolean {
+  const { obstacles, budget = { minAvailable: 0, voters: [] } } = view.input;
+  // A budget is impossible while its name is taken, so nothing waits for one.
+  if (obstacles?.some(({ blocks, isPassing }) => blocks === "budget" && !isPassing)) return false;
+  const isUnmarked = (slot: number): boolean =>
+    view.slot(slot)?.replica?.deleting === false && !budget.voters.includes(slot);
+  const isStricter = (step: Step): boolean =>
+    step.kind === "setBudget" && (step.minAvailable > budget.minAvailable || step.voters.some(isUnmarked));
+  return budget.isEvicting === true || planned.some(isStricter);
+}
+
 /** If no member reports a configuration, the budget only rises: to a majority, when a voter could not start again. */
 function planUnobservedBudget(view: View): readonly Step[] {
   const { budget } = view.input;
@@ -91,9 +107,10 @@ export function howToEnd({ ready }: Replica): "evict" | "delete" {
 
 /**
  * Whether the slot of the voter still has its disk. A newcomer there has no vote, and must not be marked as a voter. A
- * slot that does not answer keeps its mark.
+ * slot that does not answer keeps its mark, and gets one if its voter is live.
  */
 function isThere(view: View, id: MemberId): boolean {
+  if (view.live.has(id)) return true;
   const index = view.slotOf(id) ?? -1;
   const reported = reportedId(view.slot(index));
   return reported === undefined ? view.input.budget?.voters.includes(index) === true : reported === id;

@@ -236,4 +236,6 @@ export interface Budget {
   readonly minAvailable: number;
   /** Slots whose replicas are marked as voters, in ascending order. */
   readonly voters: readonly number[];
+  /** An eviction was granted, and its process is not yet ending. */
+  readonly isEvicting?: boolean;
 }

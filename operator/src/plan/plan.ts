@@ -1,6 +1,6 @@
 import type { Change } from "../api/v1alpha1/types.ts";
 import { planBootstrap } from "./bootstrap.ts";
-import { planBudget } from "./budget.ts";
+import { mayMissEvictions, planBudget } from "./budget.ts";
 import { planDeletion } from "./deletion.ts";
 import { findFullStore } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
@@ -168,10 +168,7 @@ function planSettled(view: View): Outcome {
   // A restart has to fit into the budget. The larger budget for a later change of voters would not allow it.
   const isRestart = (change ?? proposal?.latch)?.kind === "Restart";
   const budget = planBudget(view, proposal, isRestart ? undefined : goal.wanted);
-  const disruption =
-    change === undefined
-      ? actUnlessLearners(view, learners.steps ?? [], choice, isRaised(view, budget))
-      : resolveLatch(view, change, proposal);
+  const disruption = planDisruption(view, learners.steps ?? [], choice, budget);
   const { findings, wakeAt } = mergeOutcomes([growth, learners, choice, harmless]);
   const waiting = disruption.length === 0 && proposal !== undefined ? explainLatch(change) : [];
   return {
@@ -198,13 +195,6 @@ function explainHandovers(view: View, { proposal }: Outcome): readonly Finding[]
   return [trouble("LeadershipStays", message)];
 }
 
-function isRaised({ input }: View, budget: readonly Step[]): boolean {
-  // A budget is impossible while its name is taken, so nothing waits for one.
-  if (input.obstacles?.some(({ blocks, isPassing }) => blocks === "budget" && !isPassing)) return false;
-  const before = input.budget?.minAvailable ?? 0;
-  return budget.some((step) => step.kind === "setBudget" && step.minAvailable > before);
-}
-
 /** Disruptive planners in order of priority. The first proposal is taken. */
 function choose(goal: Goal, growth: Growth): Outcome {
   // Only a rolling change has steps beside its proposal: it sets the template first.
@@ -220,19 +210,22 @@ function choose(goal: Goal, growth: Growth): Outcome {
 }
 
 /**
- * Either changes learners or takes one disruptive step, because both expect the present configuration index. If the
- * budget was raised just now, a change of voters waits for the next reconcile. Only that one sees the evictions that
- * the lower budget has allowed (E18).
+ * Resolves the latched step, changes learners or takes one disruptive step. Only one of them, because all expect the
+ * present configuration index.
  */
-function actUnlessLearners(
+function planDisruption(
   view: View,
   learners: readonly Step[],
-  choice: Outcome,
-  isBudgetRaised: boolean,
+  { proposal, steps = [] }: Outcome,
+  budget: readonly Step[],
 ): readonly Step[] {
+  const { change } = view.input.status;
+  const waits = proposal?.latch?.voters !== undefined && mayMissEvictions(view, budget);
+  if (change !== undefined) {
+    const resolved = resolveLatch(view, change, proposal);
+    return waits ? resolved.filter((step) => !proposal.steps.includes(step)) : resolved;
+  }
   if (learners.length > 0) return learners;
-  const { proposal, steps = [] } = choice;
-  const waits = isBudgetRaised && proposal?.latch?.voters !== undefined;
   return proposal === undefined || waits ? steps : [...steps, ...latchAndAct(view, proposal)];
 }
 

@@ -25,8 +25,8 @@ const guards: readonly Guard[] = [
     rule: "the latch",
     faults: ["E2", "E17"],
     file: "plan/plan.ts",
-    search: "change === undefined\n      ? actUnlessLearners(",
-    replace: "change !== null\n      ? actUnlessLearners(",
+    search: "if (change !== undefined) {\n    const resolved",
+    replace: "if (change === null) {\n    const resolved",
   },
   {
     name: "believes-a-configuration-that-is-not-committed",

@@ -3,11 +3,21 @@ given:
   spec: { replicas: 5 }
   status: { scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: ChangeMembership, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", voters: [ a, b, c, d, e ] } }
   configuration: { voters: a b c, learners: d e }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
 steps:
-  - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
   - "changeMembership @10 voters a b c d e # promote to voters: d (slot 3), e (slot 4)"
 conditions:
   Progressing: "True ScalingOut: scale out from 3 to 5 replicas; promote to voters: d (slot 3), e (slot 4)"
+---
+title: "a joint change without an effect is not repeated before the budget is in force (E18)"
+given:
+  spec: { replicas: 5 }
+  status: { scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: ChangeMembership, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", voters: [ a, b, c, d, e ] } }
+  configuration: { voters: a b c, learners: d e }
+steps:
+  - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 5 replicas; promote to voters: d (slot 3), e (slot 4); the next step waits for the effect of the last one: as latched"
 ---
 title: "a change has taken effect: the latch is cleared, and no other disruptive step is taken"
 given:

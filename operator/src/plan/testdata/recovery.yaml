@@ -423,4 +423,4 @@ steps: []
 conditions:
   Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1, 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and has to be fetched from another member first: see \"When the majority is lost\" in docs/guide/troubleshooting.md"
+  Degraded: 'True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and has to be fetched from another member first: see "When the majority is lost" in docs/guide/troubleshooting.md'

@@ -382,3 +382,58 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: too few other members are alive and caught up. If they don't come back, raise spec.replicas to 3; the scale-in to 1 replica waits until these members have new volumes: a (slot 0)"
+---
+title: "a scale-in waits until new pods of voters are marked: a drain may have taken them meanwhile (E18)"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e }
+  budget: { minAvailable: 4, voters: [ 0, 3, 4 ] }
+steps:
+  - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
+conditions:
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+---
+title: "a scale-in waits for the mark of a live voter that does not answer the operator (E18)"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e }
+  slots:
+    - { says: member a }
+    - { says: silent, ready: true }
+    - { says: member c }
+    - { says: member d }
+    - { says: member e }
+  budget: { minAvailable: 4, voters: [ 0, 2, 3, 4 ] }
+steps:
+  - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
+conditions:
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+---
+title: "a scale-in does not wait for the mark of a pod that is ending"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e }
+  slots:
+    - { says: member a }
+    - { says: member b, replica: deleting }
+    - { says: member c }
+    - { says: member d }
+    - { says: member e }
+  budget: { minAvailable: 4, voters: [ 0, 2, 3, 4 ] }
+steps:
+  - "setBudget 4 of 0 1 2 3 4 # evictions must leave 4 of the voters in slots 0, 1, 2, 3, 4"
+  - "latch ChangeMembership a b c @10 # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
+title: "a scale-in waits until a granted eviction has taken effect (E18)"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a b c d e }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ], isEvicting: true }
+steps: []
+conditions:
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"

@@ -296,10 +296,9 @@ title: "a member without its files is replaced while the scale-in to three waits
 given:
   spec: { replicas: 3 }
   configuration: { voters: a b c d e, learners: c2, leader: d, dead: c }
-  budget: { minAvailable: 5, voters: [ 0, 1, 3, 4 ] }
+  budget: { minAvailable: 5, voters: [ 0, 1, 2, 3, 4 ] }
   slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: member c2 }, { says: member d }, { says: member e } ]
 steps:
-  - "setBudget 5 of 0 1 2 3 4 # evictions must leave 5 of the voters in slots 0, 1, 2, 3, 4"
   - "latch ChangeMembership a b c2 d e @10 # replace c by c2 (slot 2)"
   - "changeMembership @10 voters a b c2 d e # replace c by c2 (slot 2)"
 conditions:

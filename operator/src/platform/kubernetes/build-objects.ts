@@ -16,7 +16,7 @@ import {
   ports,
   selectorLabels,
   volumeName,
-  voterLabel,
+  voterLabels,
 } from "./names.ts";
 import { sizeAnnotation } from "./new-volume-size.ts";
 import { type OperatorPeer, peerOf } from "./operator-peer.ts";
@@ -130,7 +130,7 @@ export function buildBudget(store: Store, minAvailable: number): V1PodDisruption
     metadata: metadata(store, names.budget(store)),
     spec: {
       minAvailable,
-      selector: { matchLabels: { ...selectorLabels(store), [voterLabel]: "true" } },
+      selector: { matchLabels: voterLabels(store) },
       // Voters that are not ready must not be evicted all at once: without a leader none is ready. Where every pod
       // may be evicted, a pod that is not ready would be kept forever.
       unhealthyPodEvictionPolicy: mayAllGo ? "AlwaysAllow" : "IfHealthyBudget",

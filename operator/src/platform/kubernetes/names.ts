@@ -55,6 +55,11 @@ export function selectorLabels({ name }: Named): Record<string, string> {
   return { "app.kubernetes.io/name": "rstore", "app.kubernetes.io/instance": name };
 }
 
+/** Selects the pods that the disruption budget counts. */
+export function voterLabels(store: Named): Record<string, string> {
+  return { ...selectorLabels(store), [voterLabel]: "true" };
+}
+
 /** Selects objects with all these labels in a list request. */
 export function labelSelectorOf(labels: Readonly<Record<string, string>>): string {
   return Object.entries(labels)

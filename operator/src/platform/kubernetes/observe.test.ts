@@ -10,6 +10,7 @@ import type {
   V1NodeSelectorTerm,
   V1PersistentVolumeClaim,
   V1Pod,
+  V1PodDisruptionBudget,
   V1StatefulSet,
 } from "../../kube/objects.ts";
 import type { ReplicaAddress } from "../../member/replica-client.ts";
@@ -41,6 +42,7 @@ interface Situation {
   readonly pod?: V1Pod;
   readonly claim?: V1PersistentVolumeClaim;
   readonly statefulSet?: V1StatefulSet;
+  readonly budget?: V1PodDisruptionBudget;
   readonly outages?: Outages;
   readonly address?: ReplicaAddress;
   readonly strangerMet?: InputParts["strangerMet"];
@@ -62,7 +64,7 @@ async function inputOf({ client = new FakeKubeClient(), pod, claim, storageClass
     objects: {
       resource: { ...resource, ...(more.status && { status: more.status }) },
       statefulSet: more.statefulSet,
-      budget: undefined,
+      budget: more.budget,
       others: new Map(),
       obstacles: more.obstacles ?? [],
       pods: new Map(pod === undefined ? [] : [[0, pod]]),
@@ -419,6 +421,18 @@ it.each([
 ])("a %s %s that belongs to others blocks %s", async (kind, name, blocks) => {
   const obstacles = [{ kind, name, message: "", isPassing: false }];
   expect((await inputOf({ obstacles })).obstacles).toMatchObject([{ blocks, isPassing: false }]);
+});
+
+it("an eviction is pending from its entry in the budget until its pod is being deleted (E18)", async () => {
+  const isEvicting = async (granted: string, pod: V1Pod) => {
+    const budget = { status: { disruptedPods: { [granted]: new Date(nowMs) } } } as V1PodDisruptionBudget;
+    return (await inputOf({ budget, pod })).budget?.isEvicting;
+  };
+  const pod = podOn("n1");
+  const ending = { ...pod, metadata: { ...pod.metadata, deletionTimestamp: new Date(nowMs) } };
+  expect(await isEvicting("demo-0", pod)).toBe(true);
+  expect(await isEvicting("demo-0", ending)).toBe(false);
+  expect(await isEvicting("demo-1", pod)).toBe(false);
 });
 
 it("while the StatefulSet is made anew its pods are kept, and no rolling change begins", async () => {

@@ -288,5 +288,9 @@ function budgetOf({ budget, pods }: StoreObjects): Budget | undefined {
   const voters = [...pods]
     .filter(([, pod]) => pod.metadata?.labels?.[voterLabel] === "true")
     .map(([slot]) => slot);
-  return { minAvailable: budgetNumber(budget) ?? 0, voters: voters.sort((a, b) => a - b) };
+  const granted = Object.keys(budget.status?.disruptedPods ?? {});
+  const isEvicting = [...pods.values()].some(
+    ({ metadata }) => granted.includes(metadata?.name ?? "") && metadata?.deletionTimestamp === undefined,
+  );
+  return { minAvailable: budgetNumber(budget) ?? 0, voters: voters.sort((a, b) => a - b), isEvicting };
 }

@@ -27,11 +27,12 @@ export async function readStoreObjects(
 ): Promise<StoreObjects> {
   const { namespace } = store;
   const labelSelector = labelSelectorOf(selectorLabels(store));
+  // The budget before the pods: an eviction is noted in the budget only until its pod is being deleted.
+  const owned = await readOwned(client, store);
   const readPods = client
     .list<V1Pod>({ apiVersion: "v1", kind: "Pod" }, { namespace, labelSelector })
     .then(({ items }) => bySlot(store, items, slotOf));
-  const [owned, pods, namedClaims] = await Promise.all([
-    readOwned(client, store),
+  const [pods, namedClaims] = await Promise.all([
     readPods,
     readClaims(client, store, readPods, resource.status?.clusterId !== undefined),
   ]);

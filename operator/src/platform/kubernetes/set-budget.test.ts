@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   correctDrift,
   createActWorld,
@@ -11,6 +11,8 @@ import { inputFromScenario } from "../../../testing/scenario.ts";
 import { KubeError } from "../../kube/kube-error.ts";
 import type { V1PodDisruptionBudget } from "../../kube/objects.ts";
 import { act } from "./act.ts";
+
+vi.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
 const reason = "why";
 const input = inputFromScenario({ deleting: true, budget: { minAvailable: 1, voters: [0, 1] } });
@@ -28,6 +30,34 @@ describe("the disruption budget never allows more evictions than before or after
     await act({ kind: "setBudget", minAvailable: 0, voters: [0], reason }, context);
     expect(writes(calls)).toEqual(["patch demo-1", "apply demo"]);
     expect(budget().spec?.minAvailable).toBe(0);
+  });
+
+  it("one mark is removed before another is added", async () => {
+    const { context, calls } = await createWorld();
+    const pods = new Map([...context.objects.pods].reverse());
+    const reversed = { ...context, objects: { ...context.objects, pods } };
+    await act({ kind: "setBudget", minAvailable: 1, voters: [0, 2], reason }, reversed);
+    expect(writes(calls)).toEqual(["apply demo", "patch demo-1", "patch demo-2"]);
+  });
+
+  it("it does not fall while Kubernetes counts pods that have lost their marks", async () => {
+    const { context, budget } = await createWorld();
+    Object.assign(budget(), { status: { expectedPods: 2 } });
+    await expect(act({ kind: "setBudget", minAvailable: 0, voters: [], reason }, context)).rejects.toThrow(
+      "check that kube-controller-manager runs",
+    );
+    expect(budget().spec?.minAvailable).toBe(1);
+  });
+
+  it("it is edited until Kubernetes has counted again, and then falls", async () => {
+    const { client, context, budget } = await createWorld();
+    Object.assign(budget(), { status: { expectedPods: 2 } });
+    const counts = [2, 1, 0];
+    client.before = (call) => {
+      if (call === "apply") Object.assign(budget(), { status: { expectedPods: counts.shift() ?? 0 } });
+    };
+    await act({ kind: "setBudget", minAvailable: 0, voters: [], reason }, context);
+    expect([counts, budget().spec?.minAvailable]).toEqual([[], 0]);
   });
 
   it("a pod that is gone or replaced is not marked, and delays nothing", async () => {

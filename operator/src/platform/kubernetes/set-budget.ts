@@ -1,12 +1,19 @@
+import { setTimeout as timer } from "node:timers/promises";
 import { isKubeError } from "../../kube/kube-error.ts";
 import type { V1Pod, V1PodDisruptionBudget } from "../../kube/objects.ts";
 import type { Step } from "../../plan/step.ts";
+import { StepOutdatedError } from "../step-outdated-error.ts";
 import type { ActContext } from "./act-context.ts";
 import { applyOwn } from "./apply-own.ts";
 import { buildBudget } from "./build-objects.ts";
-import { names, podRef, voterLabel } from "./names.ts";
+import { labelSelectorOf, names, podRef, voterLabel, voterLabels } from "./names.ts";
+import type { Store } from "./store.ts";
 
 type SetBudget = Extract<Step, { readonly kind: "setBudget" }>;
+
+const recountAnnotation = "rstore.dev/recount";
+/** The pauses grow, because each request for a recount makes a slow one fail with a conflict. */
+const recountPausesMs = [100, 300, 1_000, 3_000, 6_000];
 
 /**
  * Sets how many of the pods that are marked as voters must stay. At no moment in between may more pods be evicted than
@@ -16,12 +23,49 @@ export async function setBudget({ minAvailable, voters }: SetBudget, context: Ac
   const before = context.input.budget?.minAvailable ?? 0;
   if (minAvailable >= before) await applyBudget(minAvailable, context);
   await markVoters(voters, context);
-  if (minAvailable < before) await applyBudget(minAvailable, context);
+  if (minAvailable >= before) return;
+  await awaitRecount(before, context);
+  await applyBudget(minAvailable, context);
 }
 
-export async function applyBudget(minAvailable: number, context: ActContext): Promise<void> {
+/**
+ * Waits until the status of the budget counts no more pods than are marked. Kubernetes counts them in a cache, and does
+ * not count again when a pod loses a label. With a lower number, an old count would allow too many evictions until the
+ * next change of a voter's pod. Any edit of the budget starts a new count.
+ */
+async function awaitRecount(minAvailable: number, context: ActContext): Promise<void> {
+  const { client, store } = context;
+  const { namespace } = store;
+  const labelSelector = labelSelectorOf(voterLabels(store));
+  const isCounted = async (): Promise<boolean> => {
+    const budget = await client.read<V1PodDisruptionBudget>({ ...budgetRef(store), namespace });
+    const marked = await client.list({ apiVersion: "v1", kind: "Pod" }, { namespace, labelSelector });
+    return (budget?.status?.expectedPods ?? 0) <= marked.items.length;
+  };
+  for (let attempt = 0; !(await isCounted()); attempt += 1) {
+    const pauseMs = recountPausesMs[attempt];
+    if (pauseMs === undefined) {
+      throw new StepOutdatedError(
+        "the PodDisruptionBudget still counts pods without a vote: check that kube-controller-manager runs",
+      );
+    }
+    await applyBudget(minAvailable, context, { [recountAnnotation]: String(attempt) });
+    await timer(pauseMs);
+  }
+}
+
+function budgetRef(store: Store): { apiVersion: string; kind: string; name: string } {
+  return { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.budget(store) };
+}
+
+/** @param annotations stay until the next call */
+export async function applyBudget(
+  minAvailable: number,
+  context: ActContext,
+  annotations?: Readonly<Record<string, string>>,
+): Promise<void> {
   const { client, store, budget } = context;
-  const ref = { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.budget(store) };
+  const ref = budgetRef(store);
   if ((budget.current?.spec?.maxUnavailable ?? undefined) !== undefined) {
     // Both numbers at once are refused, and an apply keeps the fields that it does not name.
     const spec = { minAvailable, maxUnavailable: null };
@@ -32,12 +76,17 @@ export async function applyBudget(minAvailable: number, context: ActContext): Pr
     });
   }
   const wanted = buildBudget(store, minAvailable);
+  if (annotations !== undefined) wanted.metadata = { ...wanted.metadata, annotations };
   await budget.update(context, ref, (current) => applyOwn<V1PodDisruptionBudget>(context, wanted, current));
 }
 
+/** Removes marks before it adds any. */
 async function markVoters(voters: readonly number[], context: ActContext): Promise<void> {
   const { client, store, objects } = context;
-  for (const [slot, pod] of objects.pods) {
+  const votersLast = [...objects.pods].sort(
+    ([a], [b]) => Number(voters.includes(a)) - Number(voters.includes(b)),
+  );
+  for (const [slot, pod] of votersLast) {
     const isMarked = pod.metadata?.labels?.[voterLabel] === "true";
     const isVoter = voters.includes(slot);
     if (isMarked === isVoter || pod.metadata?.deletionTimestamp !== undefined) continue;
