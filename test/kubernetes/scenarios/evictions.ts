@@ -1,5 +1,6 @@
 import type { V1Pod, V1PodDisruptionBudget } from "@rstore/operator/internal/kube/objects";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
+import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import { expect } from "vitest";
 import { eventually } from "../../cluster/eventually.ts";
 import { clusterAt } from "../../cluster/services.ts";
@@ -11,8 +12,8 @@ import type { World } from "../world.ts";
 /** Tries to evict all pods in turn without a pause, like drains of all nodes at once. */
 class Evictor {
   readonly #site: Site;
-  /** Slots, in the order of their evictions. */
-  readonly evicted: number[] = [];
+  /** The time and pod of each eviction. */
+  readonly evicted: string[] = [];
   /** Evictions that cost a half of the configuration its majority. */
   readonly violations: string[] = [];
   refused = 0;
@@ -45,8 +46,16 @@ class Evictor {
 
   async #evict(pod: V1Pod): Promise<void> {
     if (isDeleting(pod) || !isReady(pod)) return;
-    const { name = "", namespace = "" } = pod.metadata ?? {};
-    const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace } };
+    const { name = "", namespace = "", resourceVersion, labels } = pod.metadata ?? {};
+    const isMarked = labels?.["rstore.dev/voter"] === "true";
+    // The API server reads the labels of a pod once. No operator can stop an eviction that began before the mark.
+    const deleteOptions = isMarked ? {} : { preconditions: { resourceVersion } };
+    const eviction = {
+      apiVersion: "policy/v1",
+      kind: "Eviction",
+      metadata: { name, namespace },
+      deleteOptions,
+    };
     try {
       await this.#site.world.admin.create("pods", eviction, "eviction");
     } catch (error) {
@@ -54,31 +63,38 @@ class Evictor {
       this.refused += 1;
       return;
     }
-    this.evicted.push(Number(name.split("-").at(-1)));
+    this.evicted.push(`${new Date().toISOString()} ${name}${isMarked ? "" : " (not marked)"}`);
     await this.#look(name);
   }
 
-  /** Each half must keep a majority, as the pods are now. */
+  /** Each half must keep a majority. The members may have changed after a pod came back, so the pods are read twice. */
   async #look(victim: string): Promise<void> {
-    const pods = await this.#site.pods();
+    const before = await this.#site.pods();
+    const halves = await this.#halves(before);
+    const pods = [...before, ...(await this.#site.pods()).filter(isReady)];
     const staying = new Set(pods.filter((pod) => !isDeleting(pod)).map(({ metadata }) => metadata?.name));
-    for (const pod of pods) {
-      const list = await clusterAt(`http://${pod.status?.podIP}:4001`)
-        .listMembers({})
-        .catch(() => undefined);
-      if (list === undefined) continue;
-      const incoming = list.members.filter(({ kind }) => kind === MemberKind.VOTER).map(({ name }) => name);
-      const outgoing = Array.from(
-        { length: list.joint ? this.#outgoing : 0 },
-        (_, slot) => `${this.#site.store}-${slot}`,
-      );
-      for (const half of [incoming, outgoing]) {
-        const left = half.filter((name) => staying.has(name)).length;
-        if (half.length > 0 && left <= half.length / 2)
-          this.violations.push(`${victim}: ${left} of ${half.join(", ")} left`);
-      }
-      return;
+    for (const half of halves) {
+      const left = half.filter((name) => staying.has(name)).length;
+      if (left <= half.length / 2) this.violations.push(`${victim}: ${left} of ${half.join(", ")} left`);
     }
+  }
+
+  /** The latest configuration that a member knows. A linearizable read would fail when the majority is lost. */
+  async #halves(pods: readonly V1Pod[]): Promise<readonly (readonly string[])[]> {
+    const lists = await Promise.all(
+      pods
+        .filter((pod) => isReady(pod) && !isDeleting(pod))
+        .map(({ status }) =>
+          clusterAt(`http://${status?.podIP}:4001`)
+            .listMembers({ consistency: Consistency.SERIALIZABLE })
+            .catch(() => []),
+        ),
+    );
+    const [list] = lists.flat().sort((a, b) => Number(b.configurationIndex - a.configurationIndex));
+    if (list === undefined) return [];
+    const incoming = list.members.filter(({ kind }) => kind === MemberKind.VOTER).map(({ name }) => name);
+    const outgoing = Array.from({ length: this.#outgoing }, (_, slot) => `${this.#site.store}-${slot}`);
+    return list.joint ? [incoming, outgoing] : [incoming];
   }
 }
 
@@ -102,8 +118,7 @@ export function allowsNoEvictionTooMany(world: World): Promise<void> {
       await site.settled(replicas);
     }
     await site.expectWhole(3);
-    console.log(`evictions: slots ${evictor.evicted.join(", ")}; ${evictor.refused} refused`);
-    expect(evictor.violations).toEqual([]);
+    expect(evictor.violations, `evictions: ${evictor.evicted.join(", ")}`).toEqual([]);
     expect(evictor.evicted.length).toBeGreaterThan(0);
     expect(evictor.refused).toBeGreaterThan(0);
   });
