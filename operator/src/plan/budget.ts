@@ -4,7 +4,7 @@ import type { Budget, Replica } from "./observation.ts";
 import type { Proposal } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import type { Step } from "./step.ts";
-import { reportedId, survivesRestart, type View } from "./view.ts";
+import { recordedVoters, reportedId, survivesRestart, type View } from "./view.ts";
 
 /**
  * Plans how many of the marked voters must keep running during evictions. During a change of members, the voters of the
@@ -57,24 +57,36 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
  * later observation (E18).
  */
 export function mayMissEvictions(view: View, planned: readonly Step[]): boolean {
-  const { obstacles, budget = { minAvailable: 0, voters: [] } } = view.input;
+  const { obstacles, budget } = view.input;
   // A budget is impossible while its name is taken, so nothing waits for one.
   if (obstacles?.some(({ blocks, isPassing }) => blocks === "budget" && !isPassing)) return false;
-  const isUnmarked = (slot: number): boolean =>
-    view.slot(slot)?.replica?.deleting === false && !budget.voters.includes(slot);
   const isStricter = (step: Step): boolean =>
-    step.kind === "setBudget" && (step.minAvailable > budget.minAvailable || step.voters.some(isUnmarked));
-  return budget.isEvicting === true || planned.some(isStricter);
+    step.kind === "setBudget" &&
+    (step.minAvailable > (budget?.minAvailable ?? 0) || step.voters.some((slot) => lacksMark(view, slot)));
+  return budget?.isEvicting === true || planned.some(isStricter);
 }
 
-/** If no member reports a configuration, the budget only rises: to a majority, when a voter could not start again. */
+/**
+ * If no member reports a configuration, the budget only becomes stricter. New processes of the recorded voters are
+ * marked, and the number rises to a majority when a voter could not start again.
+ */
 function planUnobservedBudget(view: View): readonly Step[] {
-  const { budget } = view.input;
-  if (budget === undefined || allComeBack(view, budget.voters)) return [];
-  const { voters } = budget;
-  const minAvailable = majority(voters.length);
-  if (budget.minAvailable >= minAvailable) return [];
+  const { budget, slots } = view.input;
+  if (budget === undefined) return [];
+  const recorded = recordedVoters(view).map(({ id }) => id);
+  const unmarked = slots
+    .filter(({ report }) => report.kind === "member" && recorded.includes(report.memberId))
+    .map(({ index }) => index)
+    .filter((slot) => lacksMark(view, slot));
+  const voters = [...budget.voters, ...unmarked].sort((a, b) => a - b);
+  const minAvailable = Math.max(budget.minAvailable, allComeBack(view, voters) ? 0 : majority(voters.length));
+  if (minAvailable === budget.minAvailable && unmarked.length === 0) return [];
   return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
+}
+
+/** A process that is ending gets no mark. */
+function lacksMark(view: View, slot: number): boolean {
+  return view.slot(slot)?.replica?.deleting === false && view.input.budget?.voters.includes(slot) !== true;
 }
 
 /** The number can exceed the marked voters, because it also counts voters that have lost their slots. */

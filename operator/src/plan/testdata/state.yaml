@@ -538,3 +538,19 @@ conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, no replica answers), c2 (slot 0). Nothing is changed. Cluster c2 may have the only data, so keep its claims until you know the cluster of slot 1"
+---
+title: "without a quorum the new pod of a voter is marked, and a newcomer is not (E19)"
+given:
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+  slots: [ { says: leaderless a }, { says: silent 30 }, { says: leaderless c2 } ]
+  budget: { minAvailable: 2, voters: [ 1 ] }
+steps:
+  - "setBudget 2 of 0 1 # evictions must leave 2 of the voters in slots 0, 1"
+conditions:
+  Available: "False NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 2"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 2"
