@@ -21,7 +21,8 @@ test("a leader proposes each of its state hashes once, so that others can compar
   }
 });
 
-test("a follower ends for a differing hash of its leader, but not for that of an earlier leader (B14)", async () => {
+/** Sends a member entries with wrong hashes up to index 129, those below 100 from an earlier leader. Returns why it ends. */
+async function failureAfterWrongHashes(commit: bigint): Promise<string> {
   const failure = Promise.withResolvers<FatalError>();
   const { member, directory, close } = await openLoneMember({ failed: failure.resolve });
   onTestFinished(close);
@@ -44,8 +45,20 @@ test("a follower ends for a differing hash of its leader, but not for that of an
       previousIndex,
       previousTerm,
       entries,
-      commit: 129n,
+      commit,
     },
   ]);
-  expect((await failure.promise).message).toContain("after entry 128 ");
+  const error = await failure.promise;
+  // A real replica exits here. The test's leader would try to hand over when it is closed.
+  member.loop.close(error);
+  return error.message;
+}
+
+test("a follower ends for a differing hash of its leader, but not for that of an earlier leader (B14)", async () => {
+  expect(await failureAfterWrongHashes(129n)).toContain("after entry 128 ");
+});
+
+test("a new leader ends for a differing hash of an earlier leader (B14)", async () => {
+  // Nothing is committed until the member, which is the only voter, has elected itself.
+  expect(await failureAfterWrongHashes(0n)).toContain("after entry 64 ");
 });
