@@ -41,7 +41,10 @@ export const milliseconds = z.preprocess(
 );
 export const address = z
   .string()
-  .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, "give host:port, such as 0.0.0.0:4001")
+  .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, {
+    error: "give host:port, such as 0.0.0.0:4001",
+    abort: true,
+  })
   .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
 /** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
 const urlOrEmpty = (protocol: RegExp, error: string) =>
