@@ -72,7 +72,8 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     call: "Watch by gRPC: the caller has ended its requests, and the stream has no watch left",
     etcd: "keeps the stream open",
-    rstore: "ends it with `watch canceled`",
+    rstore:
+      "ends it with `watch canceled`. The code is `Canceled`, or `Unavailable` after `invalid auth token`, so that jetcd watches again",
     reason: "jetcd leaves such a stream behind for each watch that ends, and streams have a limit.",
   },
   {

@@ -45,6 +45,7 @@ const texts = {
   futureRevision: [Code.OutOfRange, "mvcc: required revision is a future revision"],
   ttlTooLarge: [Code.OutOfRange, "too large lease TTL"],
   watchCanceled: [Code.Canceled, "watch canceled"],
+  watchCanceledForLogin: [Code.Unavailable, "watch canceled"],
   noLeader: [Code.Unavailable, "no leader"],
   stopped: [Code.Unavailable, "server stopped"],
   timedOut: [Code.Unavailable, "request timed out"],
@@ -81,6 +82,11 @@ function retryMetadataOf(cause: unknown): typeof noRetry | undefined {
 /** Whether a token was signed with an unknown key. All members may refuse it until an administrator stores the key. */
 export function isKeyUnknown({ detail }: ReplicaError): boolean {
   return detail.subject === "token key";
+}
+
+/** Whether the caller must log in again. */
+export function isTokenInvalid(error: ReplicaError): boolean {
+  return nameOf(error) === "invalidAuthToken";
 }
 
 /** Whether this replica can't serve a call, while another one can. */

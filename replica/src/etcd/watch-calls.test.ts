@@ -1,9 +1,10 @@
 import { create } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { unknownKey } from "../guard/tokens.ts";
-import { loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
+import { loginEnded, loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
@@ -76,15 +77,19 @@ it("sends earlier events some time after the response, because clients lose what
   expect(await events).toMatchObject({ created: false, header: { revision: 5n } });
 });
 
-/** The first response of a member whose guard refuses the watch with `error`. */
-function refusedWatch(error: ReplicaError, leaderId: bigint, problems: string[] = []): Promise<unknown> {
-  const next = Promise.withResolvers<unknown>();
+/** The responses of a member whose guard refuses the watch with `error`. */
+function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[] = []) {
+  let next = Promise.withResolvers<unknown>();
   const stream = {
     add() {
       throw error;
     },
     insert: (note: unknown) => next.resolve({ type: "note", note }),
-    next: () => next.promise,
+    async next() {
+      const output = await next.promise;
+      next = Promise.withResolvers();
+      return output;
+    },
     close: () => next.resolve(undefined),
   };
   const state = { clusterId: 1n, memberId: 1n, revision: 9, term: 1n, leaderId };
@@ -95,8 +100,24 @@ function refusedWatch(error: ReplicaError, leaderId: bigint, problems: string[] 
     yield create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } });
   }
   const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => ({}) };
-  return answerWatches(parts, requests(), context as never).next();
+  return answerWatches(parts, requests(), context as never);
 }
+
+const refusedWatch = (...member: Parameters<typeof refusedStream>) => refusedStream(...member).next();
+
+it.each([
+  ["Unavailable", "invalid auth token", loginEnded()],
+  ["Canceled", "permission denied", permissionDenied()],
+] as const)(
+  "a stream ends with %s after %s, because jetcd resumes a watch only after Unavailable",
+  async (code, reason, error) => {
+    const responses = refusedStream(error, 1n);
+    expect(await responses.next()).toMatchObject({
+      value: { cancelReason: expect.stringContaining(reason) },
+    });
+    await expect(responses.next()).rejects.toMatchObject({ code: Code[code] });
+  },
+);
 
 it("a member that does not know the login yet ends the stream, because clients retry a stream but not a cancelled watch", async () => {
   await expect(refusedWatch(loginTooNew(), 1n)).rejects.toMatchObject({ reason: "not-ready" });

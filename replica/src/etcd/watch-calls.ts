@@ -12,7 +12,7 @@ import type { WatchEvent } from "../watch/watch.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { LongContext } from "./call-table.ts";
 import { headerFrom, messageFromKeyValue } from "./convert.ts";
-import { etcdError, etcdErrorFrom, isKeyUnknown } from "./errors.ts";
+import { etcdError, etcdErrorFrom, isKeyUnknown, isTokenInvalid } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { keyRangeFrom } from "./key-range.ts";
 
@@ -100,7 +100,9 @@ export async function* answerWatches(
     const problem = await failed;
     if (problem !== undefined) throw problem.thrown;
     // jetcd ignores an error on the stream of a closed watch. A normal end would make it report the end of the watch twice.
-    if (isSpent) throw etcdError("watchCanceled");
+    // After a refused token its watch is not closed: jetcd logs in and resumes the watch, unless it gets Canceled.
+    // A missing right may last, and Unavailable would then double the retries of jetcd each time.
+    if (isSpent) throw etcdError(session.needsLogin ? "watchCanceledForLogin" : "watchCanceled");
   } finally {
     signal.removeEventListener("abort", close);
     session.end();
@@ -135,6 +137,7 @@ class WatchSession {
   #untaken = 0;
   #room = Promise.withResolvers<void>();
   #hasAllRequests = false;
+  #needsLogin = false;
 
   constructor(parts: EtcdParts, stream: WatchStream<WatchResponse>) {
     this.#parts = parts;
@@ -144,6 +147,11 @@ class WatchSession {
   /** True if the caller has stopped sending, has received all responses, and has no active watch. */
   get isSpent(): boolean {
     return this.#hasAllRequests && this.#untaken === 0 && this.#watches.size === this.#ended.size;
+  }
+
+  /** True if a watch was refused because of the caller's token. */
+  get needsLogin(): boolean {
+    return this.#needsLogin;
   }
 
   #insert(response: WatchResponse): void {
@@ -206,6 +214,7 @@ class WatchSession {
     } catch (thrown) {
       if (!(thrown instanceof ReplicaError)) throw thrown;
       this.#failIfOthersMayAccept(thrown);
+      this.#needsLogin ||= isTokenInvalid(thrown);
       this.#refuse(cancelReasonOf(thrown));
       return;
     }
