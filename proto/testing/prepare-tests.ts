@@ -27,8 +27,8 @@ export const sharedSettings = {
   reporters: reportersTo("test-results.json"),
 } satisfies TestUserConfig;
 
-/** Variables that configure rstore, etcd, S3 or tracing. In a developer's shell they may name a store that is in use. */
-const programVariable = /^(RSTORE|ETCD|ETCDCTL|AWS|OTEL)_/;
+/** Variables that configure rstore, etcd, S3, Helm or tracing. They may name a store or cluster that is in use. */
+const programVariable = /^(RSTORE|ETCD|ETCDCTL|AWS|HELM|OTEL)_/;
 
 /** Git sets these for its hooks. With them, a clone in a temporary folder changes the developer's repository. */
 const repositoryVariable = /^GIT_(DIR|COMMON_DIR|WORK_TREE|INDEX_FILE|OBJECT_DIRECTORY|PREFIX)$/;
@@ -78,6 +78,8 @@ export function prepareTests(): void {
   // The S3 library and curl would read the developer's files, which may have keys, another endpoint or another output.
   process.env.AWS_CONFIG_FILE = process.env.AWS_SHARED_CREDENTIALS_FILE = devNull;
   process.env.CURL_HOME = import.meta.dirname;
+  // With `delete --interactive` among its preferences, kubectl would delete nothing and succeed.
+  process.env.KUBERC = "off";
   // Programs print the real path of their folder, and tests compare it with the path that they gave.
   process.env.TMPDIR = realpathSync(tmpdir());
   // curl and gRPC would call a proxy for the tests' replicas. Tests that install packages may need the proxy.

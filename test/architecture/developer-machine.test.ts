@@ -21,6 +21,10 @@ describe("the variables of a developer's shell", () => {
     expect([...ofReplica, ...ofOthers].filter(isPassedToTests)).toEqual([]);
   });
 
+  it("don't reach tests if they configure Helm, which would install the chart in another cluster", () => {
+    expect(["HELM_KUBECONTEXT", "HELM_KUBEAPISERVER", "HELM_NAMESPACE"].filter(isPassedToTests)).toEqual([]);
+  });
+
   it("don't reach tests if they force colours or switch off the check of certificates", () => {
     expect(["FORCE_COLOR", "NODE_TLS_REJECT_UNAUTHORIZED"].filter(isPassedToTests)).toEqual([]);
   });
@@ -48,6 +52,10 @@ describe("the variables of a developer's shell", () => {
     // Only .ci/kubernetes reads RSTORE_KUBE.
     expect([...read, ...documented].filter((name) => !isPassedToTests(name))).toEqual(["RSTORE_KUBE"]);
   });
+});
+
+it("kubectl in tests ignores the developer's preferences, which may ask before each deletion", () => {
+  expect(process.env.KUBERC).toBe("off");
 });
 
 it("tests get the real path of a temporary folder that is a symbolic link, as on macOS", () => {
