@@ -7,7 +7,7 @@ import type { ActContext } from "../src/platform/kubernetes/act-context.ts";
 import { AppliedObjects } from "../src/platform/kubernetes/applied-objects.ts";
 import { findDrift } from "../src/platform/kubernetes/find-drift.ts";
 import { LiveObject } from "../src/platform/kubernetes/live-object.ts";
-import { ownerReference, voterLabel } from "../src/platform/kubernetes/names.ts";
+import { ownerReference, selectorLabels, voterLabels } from "../src/platform/kubernetes/names.ts";
 import { buildPodTemplate } from "../src/platform/kubernetes/pod-template.ts";
 import { StatusWriter } from "../src/platform/kubernetes/status-writer.ts";
 import { storeFrom } from "../src/platform/kubernetes/store.ts";
@@ -49,7 +49,7 @@ export async function createActWorld(input: PlanInput, assertMayAct = () => {}):
   });
   const pods = new Map<number, V1Pod>();
   for (const slot of [0, 1, 2]) {
-    const labels: Record<string, string> = slot < 2 ? { [voterLabel]: "true" } : {};
+    const labels = slot < 2 ? voterLabels(store) : selectorLabels(store);
     const metadata = { ...place, name: `demo-${slot}`, labels };
     pods.set(slot, await client.create<V1Pod>({ apiVersion: "v1", kind: "Pod", metadata }));
   }

@@ -27,7 +27,7 @@ export async function readStoreObjects(
 ): Promise<StoreObjects> {
   const { namespace } = store;
   const labelSelector = labelSelectorOf(selectorLabels(store));
-  // The budget before the pods: an eviction is noted in the budget only until its pod is being deleted.
+  // Read the budget before the pods. It lists an eviction only until the deletion of the pod begins (E18).
   const owned = await readOwned(client, store);
   const readPods = client
     .list<V1Pod>({ apiVersion: "v1", kind: "Pod" }, { namespace, labelSelector })

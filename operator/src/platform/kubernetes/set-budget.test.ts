@@ -11,6 +11,7 @@ import { inputFromScenario } from "../../../testing/scenario.ts";
 import { KubeError } from "../../kube/kube-error.ts";
 import type { V1PodDisruptionBudget } from "../../kube/objects.ts";
 import { act } from "./act.ts";
+import { voterLabel } from "./names.ts";
 
 vi.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
@@ -58,6 +59,17 @@ describe("the disruption budget never allows more evictions than before or after
     };
     await act({ kind: "setBudget", minAvailable: 0, voters: [], reason }, context);
     expect([counts, budget().spec?.minAvailable]).toEqual([[], 0]);
+  });
+
+  it.each([1, 2])("a removed mark causes a new count even if the number becomes %i", async (minAvailable) => {
+    const { client, context, budget } = await createWorld();
+    // Like Kubernetes, this counts after an edit of the budget, and not when a pod loses a label.
+    client.before = (call) => {
+      const marked = [...client.objects.values()].filter(({ metadata }) => metadata?.labels?.[voterLabel]);
+      if (call === "apply") Object.assign(budget(), { status: { expectedPods: marked.length } });
+    };
+    await act({ kind: "setBudget", minAvailable, voters: [0], reason }, context);
+    expect(budget()).toMatchObject({ spec: { minAvailable }, status: { expectedPods: 1 } });
   });
 
   it("a pod that is gone or replaced is not marked, and delays nothing", async () => {

@@ -20,18 +20,18 @@ const recountPausesMs = [100, 300, 1_000, 3_000, 6_000];
  * before or after: the number rises before marks are added, and falls after marks are removed.
  */
 export async function setBudget({ minAvailable, voters }: SetBudget, context: ActContext): Promise<void> {
-  const before = context.input.budget?.minAvailable ?? 0;
+  const { minAvailable: before = 0, voters: marked = [] } = context.input.budget ?? {};
   if (minAvailable >= before) await applyBudget(minAvailable, context);
   await markVoters(voters, context);
-  if (minAvailable >= before) return;
-  await awaitRecount(before, context);
+  if (minAvailable >= before && marked.every((slot) => voters.includes(slot))) return;
+  await awaitRecount(Math.max(before, minAvailable), context);
   await applyBudget(minAvailable, context);
 }
 
 /**
  * Waits until the status of the budget counts no more pods than are marked. Kubernetes counts them in a cache, and does
- * not count again when a pod loses a label. With a lower number, an old count would allow too many evictions until the
- * next change of a voter's pod. Any edit of the budget starts a new count.
+ * not count again when a pod loses a label. The old count would allow too many evictions until the next change of a
+ * voter's pod. Any edit of the budget starts a new count.
  */
 async function awaitRecount(minAvailable: number, context: ActContext): Promise<void> {
   const { client, store } = context;
@@ -58,7 +58,7 @@ function budgetRef(store: Store): { apiVersion: string; kind: string; name: stri
   return { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.budget(store) };
 }
 
-/** @param annotations stay until the next call */
+/** @param annotations are removed by the next call that omits them */
 export async function applyBudget(
   minAvailable: number,
   context: ActContext,
