@@ -52,8 +52,8 @@ export function planBudget(view: View, proposal?: Proposal, wanted?: number): re
 }
 
 /**
- * Whether members that were observed as live may be evicted against the planned budget: it is higher than the present
- * one, it marks another process, or an earlier eviction has not yet taken effect. A change of voters then waits for a
+ * Whether the observation may lack evictions that the planned budget would refuse. This is possible if the plan raises
+ * the number or adds a mark, or if a granted eviction has not yet taken effect. A change of voters then waits for a
  * later observation (E18).
  */
 export function mayMissEvictions(view: View, planned: readonly Step[]): boolean {
@@ -71,7 +71,7 @@ export function mayMissEvictions(view: View, planned: readonly Step[]): boolean 
  * marked, and the number rises to a majority when a voter could not start again.
  */
 function planUnobservedBudget(view: View): readonly Step[] {
-  const { budget, slots } = view.input;
+  const { budget, slots, status } = view.input;
   if (budget === undefined) return [];
   const recorded = recordedVoters(view).map(({ id }) => id);
   const unmarked = slots
@@ -79,7 +79,13 @@ function planUnobservedBudget(view: View): readonly Step[] {
     .map(({ index }) => index)
     .filter((slot) => lacksMark(view, slot));
   const voters = [...budget.voters, ...unmarked].sort((a, b) => a - b);
-  const minAvailable = Math.max(budget.minAvailable, allComeBack(view, voters) ? 0 : majority(voters.length));
+  // A latched change may have removed recorded voters, whose marks must not allow further evictions.
+  const mayMarkRemoved = unmarked.length > 0 && status.change?.voters !== undefined;
+  const minAvailable = Math.max(
+    budget.minAvailable,
+    allComeBack(view, voters) ? 0 : majority(voters.length),
+    mayMarkRemoved ? voters.length : 0,
+  );
   if (minAvailable === budget.minAvailable && unmarked.length === 0) return [];
   return [{ kind: "setBudget", minAvailable, voters, reason: budgetReason({ minAvailable, voters }) }];
 }

@@ -554,3 +554,22 @@ conditions:
   Available: "False NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 2"
+---
+title: "without an answer after a scale-in, marks of former voters allow no further eviction (E19)"
+given:
+  status:
+    change: { kind: ChangeMembership, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", voters: [ a, b, c ] }
+    members:
+      - { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: d, name: store-3, slot: 3, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: e, name: store-4, slot: 4, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+  slots: [ { says: member a }, { says: member b }, { says: member c }, { says: member d }, { says: member e } ]
+  budget: { minAvailable: 2, voters: [ 0, 1, 2 ] }
+steps:
+  - "setBudget 5 of 0 1 2 3 4 # evictions must leave 5 of the voters in slots 0, 1, 2, 3, 4"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "True ChangeMembership: as latched"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
