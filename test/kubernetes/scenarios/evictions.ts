@@ -17,6 +17,13 @@ class Evictor {
   /** Evictions that cost a half of the configuration its majority. */
   readonly violations: string[] = [];
   refused = 0;
+  /** Evictions after which a member reported its configuration. */
+  checked = 0;
+  /**
+   * A new member is evicted once with a mark and once without. The promotion needs all new members at the same time, so
+   * evictions without a limit could prevent it for ever.
+   */
+  readonly #spared = new Set<string>();
   #outgoing = 0;
   #stopped = false;
   #work: Promise<void> = Promise.resolve();
@@ -28,6 +35,7 @@ class Evictor {
   /** In a joint configuration the outgoing half has the slots below `outgoing`. */
   start(outgoing: number): void {
     this.#outgoing = outgoing;
+    this.#spared.clear();
     this.#stopped = false;
     this.#work = this.#run();
   }
@@ -48,6 +56,8 @@ class Evictor {
     if (isDeleting(pod) || !isReady(pod)) return;
     const { name = "", namespace = "", resourceVersion, labels } = pod.metadata ?? {};
     const isMarked = labels?.["rstore.dev/voter"] === "true";
+    const victim = isMarked ? name : `${name} (not marked)`;
+    if (this.#spared.has(victim)) return;
     // The API server reads the labels of a pod once. No operator can stop an eviction that began before the mark.
     const deleteOptions = isMarked ? {} : { preconditions: { resourceVersion } };
     const eviction = {
@@ -63,14 +73,19 @@ class Evictor {
       this.refused += 1;
       return;
     }
-    this.evicted.push(`${new Date().toISOString()} ${name}${isMarked ? "" : " (not marked)"}`);
+    this.evicted.push(`${new Date().toISOString()} ${victim}`);
+    if (Number(name.split("-").at(-1)) >= this.#outgoing) this.#spared.add(victim);
     await this.#look(name);
   }
 
-  /** Each half must keep a majority. The members may have changed after a pod came back, so the pods are read twice. */
+  /**
+   * Each half must keep a majority. While the members are read, an evicted pod may come back and enable a change of
+   * voters. So a pod that is ready afterwards counts, too.
+   */
   async #look(victim: string): Promise<void> {
     const before = await this.#site.pods();
     const halves = await this.#halves(before);
+    if (halves.length > 0) this.checked += 1;
     const pods = [...before, ...(await this.#site.pods()).filter(isReady)];
     const staying = new Set(pods.filter((pod) => !isDeleting(pod)).map(({ metadata }) => metadata?.name));
     for (const half of halves) {
@@ -119,7 +134,7 @@ export function allowsNoEvictionTooMany(world: World): Promise<void> {
     }
     await site.expectWhole(3);
     expect(evictor.violations, `evictions: ${evictor.evicted.join(", ")}`).toEqual([]);
-    expect(evictor.evicted.length).toBeGreaterThan(0);
+    expect(evictor.checked).toBeGreaterThan(0);
     expect(evictor.refused).toBeGreaterThan(0);
   });
 }
