@@ -142,6 +142,18 @@ test("check-quorum: a leader without a quorum steps down, and one with a quorum 
   expect(world.violation?.property).toBe("check-quorum");
 });
 
+test("check-quorum: the time of a long election does not count", () => {
+  node.role = "candidate";
+  for (const from of [20n, 30n])
+    node.step({ ...preVoted, type: "RequestVoteResponse", from, term: 2n } as Message);
+  pass(700);
+  node.role = "leader";
+  pass(100);
+  expect(world.violation).toBeUndefined();
+  pass(500);
+  expect(world.violation?.property).toBe("check-quorum");
+});
+
 test("check-quorum: time does not pass for a suspended process", () => {
   node.role = "leader";
   watch.observe();

@@ -235,7 +235,10 @@ export class LeadershipWatch {
     if (this.#awakeMs < this.#lookAtMs) return;
     this.#lookAtMs = this.#awakeMs + this.#timeoutMs / 2;
     const patienceMs = PATIENCE * this.#timeoutMs;
-    const silentMs = this.#awakeMs - this.#quorumMs(node.configuration.configuration, id, this.#led.sinceMs);
+    const { sinceMs } = this.#led;
+    // The first votes of a long election may be older than the patience.
+    const quorumMs = Math.max(sinceMs, this.#quorumMs(node.configuration.configuration, id, sinceMs));
+    const silentMs = this.#awakeMs - quorumMs;
     if (silentMs > patienceMs)
       this.#fail("check-quorum", `leads after ${Math.round(silentMs)} ms without a quorum (A19)`);
     this.#transferSinceMs =
