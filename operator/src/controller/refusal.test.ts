@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { KubeError, type KubeErrorCode } from "../kube/kube-error.ts";
-import { refusalFrom } from "./refusal.ts";
+import { ControllerLateError, StepOutdatedError } from "../platform/step-outdated-error.ts";
+import { lastingFailureFrom, refusalFrom } from "./refusal.ts";
 
 it.each<[code: KubeErrorCode, refused: boolean]>([
   ["invalid", true],
@@ -24,4 +25,11 @@ it("a plan without a refusal has no finding, and a message fits into an Event", 
 it.each(["", "x"])("a long message is cut between characters (prefix %j)", (prefix) => {
   const finding = refusalFrom(new KubeError("invalid", prefix + "😀".repeat(1_000)));
   expect(finding?.message).toMatch(/😀…$/u);
+});
+
+it("a controller that is late twice in a row is reported, and an outdated step is not", () => {
+  const late = new ControllerLateError("no recount");
+  expect(lastingFailureFrom(late, undefined)).toBeUndefined();
+  expect(lastingFailureFrom(late, "no recount")).toMatchObject({ level: "trouble", message: "no recount" });
+  expect(lastingFailureFrom(new StepOutdatedError("outdated"), "outdated")).toBeUndefined();
 });

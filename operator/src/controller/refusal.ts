@@ -2,7 +2,7 @@ import { shortened } from "@rstore/proto/words/shortened";
 import { isKubeError, KubeError } from "../kube/kube-error.ts";
 import { ReplicaCallError } from "../member/replica-error.ts";
 import type { Finding } from "../plan/outcome.ts";
-import { StepOutdatedError } from "../platform/step-outdated-error.ts";
+import { ControllerLateError, StepOutdatedError } from "../platform/step-outdated-error.ts";
 
 /** Errors that an outdated plan, a replica or the API server may cause at any time. */
 export function isExpected(error: unknown): error is Error {
@@ -22,15 +22,17 @@ export function refusalFrom(failure: Error | undefined): Finding | undefined {
 }
 
 /**
- * An error of the API server itself that occurred in two reconciles in a row. An example is a full range of addresses
+ * A failure of Kubernetes itself that occurred in two reconciles in a row. An example is a full range of addresses
  * for Services.
  */
 export function lastingFailureFrom(
   failure: Error | undefined,
   before: string | undefined,
 ): Finding | undefined {
-  if (!(failure instanceof KubeError) || failure.status !== 500 || failure.message !== before)
-    return undefined;
+  if (failure?.message !== before) return undefined;
+  if (failure instanceof ControllerLateError)
+    return { level: "trouble", reason: "Refused", message: failure.message };
+  if (!(failure instanceof KubeError) || failure.status !== 500) return undefined;
   const message = shortened(`the API server failed repeatedly: ${failure.message}`, maxCharacters);
   return { level: "trouble", reason: "Refused", message };
 }

@@ -146,15 +146,16 @@ function firstTemplate({ template }: PlanInput): Outcome {
  * planned.
  */
 function planUnsettled(view: View): Outcome {
-  const known: Outcome = {
-    steps: [...(planKnownProcesses(view).steps ?? []), ...planBudget(view)],
-  };
+  const known: Outcome = { steps: planKnownProcesses(view).steps ?? [] };
+  const budget: Outcome = { steps: planBudget(view) };
   if (view.configuration !== undefined) {
-    return { ...known, findings: [progress("ChangingMembers", "a change of members is being committed")] };
+    const findings = [progress("ChangingMembers", "a change of members is being committed")];
+    return mergeOutcomes([known, budget, { findings }]);
   }
   const message = "no member answered with a majority: the members are not changed until one does";
   const findings = [trouble("NotObserved", message)];
-  return mergeOutcomes([known, planLeaderlessRestart(view), planLostMajority(view), { findings }]);
+  // The budget is last, so that its failure can't stop the steps that bring a majority back.
+  return mergeOutcomes([known, planLeaderlessRestart(view), planLostMajority(view), budget, { findings }]);
 }
 
 function planSettled(view: View): Outcome {

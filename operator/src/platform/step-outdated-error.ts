@@ -8,3 +8,6 @@ export class StepOutdatedError extends Error {
 
 /** Somebody else has an object of the name that the store needs. */
 export class NameTakenError extends StepOutdatedError {}
+
+/** A controller of Kubernetes has not reacted to a change in time. */
+export class ControllerLateError extends StepOutdatedError {}

@@ -633,3 +633,26 @@ conditions:
   Available: "False PodCrashLoop: the cluster is not bootstrapped yet: processes are not running: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
   Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; waiting for replicas to report whether their disks have data: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
   Degraded: "True PodCrashLoop: processes are not running: slots 0 (CrashLoop), 1 (CrashLoop), 2 (CrashLoop)"
+---
+title: "a restart without a quorum does not depend on the marks for the budget"
+given:
+  template: { wanted: h2, current: h1 }
+  spec: { replicas: 3 }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Unknown, since: "1970-01-01T00:00:00Z" }
+  slots:
+    - { says: leaderless a 300 }
+    - { says: leaderless b 300 }
+    - { says: leaderless c 300 }
+  budget: { minAvailable: 2, voters: [ 0, 1 ] }
+steps:
+  - "setTemplate h2 # members without a leader need the new template"
+  - "restartSlot 0 pod-0 delete # slot 0 has an old template, with which no leader is elected"
+  - "setBudget 2 of 0 1 2 # evictions must leave 2 of the voters in slots 0, 1, 2"
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
+  Progressing: "True Rolling: no leader is elected: processes with an old template are being replaced, one at a time"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"

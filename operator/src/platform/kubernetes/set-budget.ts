@@ -2,7 +2,7 @@ import { setTimeout as timer } from "node:timers/promises";
 import { isKubeError } from "../../kube/kube-error.ts";
 import type { V1Pod, V1PodDisruptionBudget } from "../../kube/objects.ts";
 import type { Step } from "../../plan/step.ts";
-import { StepOutdatedError } from "../step-outdated-error.ts";
+import { ControllerLateError } from "../step-outdated-error.ts";
 import type { ActContext } from "./act-context.ts";
 import { applyOwn } from "./apply-own.ts";
 import { buildBudget } from "./build-objects.ts";
@@ -45,7 +45,7 @@ async function awaitRecount(minAvailable: number, context: ActContext): Promise<
   for (let attempt = 0; !(await isCounted()); attempt += 1) {
     const pauseMs = recountPausesMs[attempt];
     if (pauseMs === undefined) {
-      throw new StepOutdatedError(
+      throw new ControllerLateError(
         "the PodDisruptionBudget still counts pods without a vote: check that kube-controller-manager runs",
       );
     }
