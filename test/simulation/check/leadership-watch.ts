@@ -236,7 +236,7 @@ export class LeadershipWatch {
     this.#lookAtMs = this.#awakeMs + this.#timeoutMs / 2;
     const patienceMs = PATIENCE * this.#timeoutMs;
     const { sinceMs } = this.#led;
-    // The first votes of a long election may be older than the patience.
+    // Count from the start of the leadership: the first votes of a slow election are much older.
     const quorumMs = Math.max(sinceMs, this.#quorumMs(node.configuration.configuration, id, sinceMs));
     const silentMs = this.#awakeMs - quorumMs;
     if (silentMs > patienceMs)
