@@ -22,7 +22,7 @@ interface ReadBackupOptions {
   /** How long no replica may answer after that. */
   readonly patienceMs: number;
   readonly signal: AbortSignal;
-  /** Called when an answer that had begun fails, before the wait for another one. */
+  /** Called when a backup breaks off halfway, before it is retried. */
   readonly onBreak?: (url: string, why: string, waitMs: number) => void;
 }
 

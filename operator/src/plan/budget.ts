@@ -125,7 +125,7 @@ export function howToEnd({ ready }: Replica): "evict" | "delete" {
 
 /**
  * Whether the slot of the voter still has its disk. A newcomer there has no vote, and must not be marked as a voter. A
- * slot that does not answer keeps its mark, and gets one if its voter is live.
+ * replica that does not answer the operator counts as the voter if it is marked already, or if the voter is live.
  */
 function isThere(view: View, id: MemberId): boolean {
   if (view.live.has(id)) return true;

@@ -41,7 +41,7 @@ describe("the disruption budget never allows more evictions than before or after
     expect(writes(calls)).toEqual(["apply demo", "patch demo-1", "patch demo-2"]);
   });
 
-  it("it does not fall while Kubernetes counts pods that have lost their marks", async () => {
+  it("the number is not lowered while Kubernetes counts pods that have lost their marks", async () => {
     const { context, budget } = await createWorld();
     Object.assign(budget(), { status: { expectedPods: 2 } });
     await expect(act({ kind: "setBudget", minAvailable: 0, voters: [], reason }, context)).rejects.toThrow(
@@ -50,7 +50,7 @@ describe("the disruption budget never allows more evictions than before or after
     expect(budget().spec?.minAvailable).toBe(1);
   });
 
-  it("it is edited until Kubernetes has counted again, and then falls", async () => {
+  it("the operator requests recounts, and lowers the number when the count is right", async () => {
     const { client, context, budget } = await createWorld();
     Object.assign(budget(), { status: { expectedPods: 2 } });
     const counts = [2, 1, 0];

@@ -58,7 +58,7 @@ function budgetRef(store: Store): { apiVersion: string; kind: string; name: stri
   return { apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: names.budget(store) };
 }
 
-/** @param annotations are removed by the next call that omits them */
+/** Writes the budget. Annotations from an earlier call are removed unless they are passed again. */
 export async function applyBudget(
   minAvailable: number,
   context: ActContext,

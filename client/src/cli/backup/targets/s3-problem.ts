@@ -6,7 +6,7 @@ export function foreignAnswer(status: number | undefined): string {
   return `the answer (${status}) is not one of S3: check the server's address, and the proxies on the way`;
 }
 
-/** Describes a change that was confirmed and not made. */
+/** The message for an upload or deletion that was reported as successful but did not happen. */
 export function falseSuccess(state: "lacks" | "still has"): string {
   return `the answer reports success, but the bucket ${state} the backup: check the proxies on the way`;
 }
