@@ -73,7 +73,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     call: "Watch by gRPC: the caller has ended its requests, and the stream has no watch left",
     etcd: "keeps the stream open",
     rstore:
-      "ends it with `watch canceled`. The code is `Canceled`, or `Unavailable` after `invalid auth token`, so that jetcd watches again",
+      "ends it with `watch canceled`. The code is `Canceled`, or `Unavailable` after `invalid auth token`, so that jetcd watches again. A caller that repeats the token for several seconds gets `Canceled`",
     reason: "jetcd leaves such a stream behind for each watch that ends, and streams have a limit.",
   },
   {

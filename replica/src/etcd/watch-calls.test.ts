@@ -4,6 +4,7 @@ import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { unknownKey } from "../guard/tokens.ts";
+import { CallerCredentials } from "../rpc/caller-credentials.ts";
 import { loginEnded, loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
@@ -78,7 +79,7 @@ it("sends earlier events some time after the response, because clients lose what
 });
 
 /** The responses of a member whose guard refuses the watch with `error`. */
-function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[] = []) {
+function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[] = [], call = {}) {
   let next = Promise.withResolvers<unknown>();
   const stream = {
     add() {
@@ -99,7 +100,7 @@ function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[]
     const value = { key: Buffer.from("a") };
     yield create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } });
   }
-  const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => ({}) };
+  const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => call };
   return answerWatches(parts, requests(), context as never);
 }
 
@@ -118,6 +119,35 @@ it.each([
     await expect(responses.next()).rejects.toMatchObject({ code: Code[code] });
   },
 );
+
+/** The codes that end 12 streams with invalid tokens. */
+async function endsOfStreams(pauseMs: number, callerOf: (index: number) => [token: string, socket: object]) {
+  const codes: Code[] = [];
+  for (let index = 0; index < 12; index++) {
+    const [token, socket] = callerOf(index);
+    const credentials = new CallerCredentials({ token }, socket);
+    const responses = refusedStream(loginEnded(), 1n, [], { requests: [{ credentials }] });
+    await responses.next();
+    await responses.next().catch(({ code }) => codes.push(code));
+    vi.advanceTimersByTime(pauseMs);
+  }
+  return [...new Set(codes)];
+}
+
+it("streams end with Canceled if the caller keeps its invalid token, because jetcd would retry ever faster", async () => {
+  const socket = {};
+  expect(await endsOfStreams(500, () => ["fixed", socket])).toEqual([Code.Unavailable, Code.Canceled]);
+});
+
+it.each<[string, number, (index: number, socket: object) => [string, object]]>([
+  ["many watches are refused at once", 10, (_, socket) => ["same", socket]],
+  ["a token is refused only now and then", 60_000, (_, socket) => ["same", socket]],
+  ["the caller changes its token", 500, (index, socket) => [`token ${index}`, socket]],
+  ["several callers have the same token", 500, () => ["same", {}]],
+])("streams keep ending with Unavailable if %s", async (_, pauseMs, callerOf) => {
+  const socket = {};
+  expect(await endsOfStreams(pauseMs, (index) => callerOf(index, socket))).toEqual([Code.Unavailable]);
+});
 
 it("a member that does not know the login yet ends the stream, because clients retry a stream but not a cancelled watch", async () => {
   await expect(refusedWatch(loginTooNew(), 1n)).rejects.toMatchObject({ reason: "not-ready" });

@@ -15,6 +15,7 @@ import { headerFrom, messageFromKeyValue } from "./convert.ts";
 import { etcdError, etcdErrorFrom, isKeyUnknown, isTokenInvalid } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { keyRangeFrom } from "./key-range.ts";
+import { countRefusedToken } from "./repeated-tokens.ts";
 
 /** The watch id of responses that don't belong to a single watch. */
 const NO_WATCH = -1n;
@@ -99,10 +100,13 @@ export async function* answerWatches(
     session.end();
     const problem = await failed;
     if (problem !== undefined) throw problem.thrown;
+    if (!isSpent) return;
     // jetcd ignores an error on the stream of a closed watch. A normal end would make it report the end of the watch twice.
     // After a refused token its watch is not closed: jetcd logs in and resumes the watch, unless it gets Canceled.
-    // A missing right may last, and Unavailable would then double the retries of jetcd each time.
-    if (isSpent) throw etcdError(session.needsLogin ? "watchCanceledForLogin" : "watchCanceled");
+    // A missing right or a fixed token may last, and Unavailable would then double the retries of jetcd each time.
+    const mayLogIn =
+      session.needsLogin && countRefusedToken(callOptions().requests?.[0]?.credentials) === "new";
+    throw etcdError(mayLogIn ? "watchCanceledForLogin" : "watchCanceled");
   } finally {
     signal.removeEventListener("abort", close);
     session.end();

@@ -71,4 +71,9 @@ export class CallerCredentials implements Credentials {
   get isEncrypted(): boolean {
     return tlsOf(this.#socket).isEncrypted;
   }
+
+  /** Unlike the socket, the TLS state is shared with the session that continues a connection within this process. */
+  get connection(): object {
+    return tlsOf(this.#socket);
+  }
 }

@@ -13,6 +13,8 @@ export interface Credentials {
   readonly certificateName: string | undefined;
   /** Whether the caller's connection has TLS. */
   readonly isEncrypted: boolean;
+  /** The same object for all calls on one connection. */
+  readonly connection?: object;
 }
 
 /** One request of a client, from its arrival until its writes are applied. Its log lines and spans belong together. */
