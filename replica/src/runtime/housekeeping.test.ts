@@ -151,15 +151,16 @@ test("the log keeps less on a disk with little space, and a margin of large entr
     snapshots: { storeLeaksPages: false },
   };
   const machine = { ...idleParts({}).machine, durableAppliedIndex: 990n };
-  const keeping = async (logRetainedBytes: number, isTight: boolean): Promise<bigint | undefined> => {
-    const disk = { check: async () => {}, report: { state: "ok", isTight } };
+  const keeping = async (logRetainedBytes: number, growthBytes: number): Promise<bigint | undefined> => {
+    const disk = { check: async () => {}, report: { state: "ok", growthBytes } };
     const config = { logRetainedEntries: 20_000, logRetainedBytes, electionTimeoutMs };
     await handOversUntil(0, { directory, machine, disk, config, isLeader: () => false });
     return compacted.pop();
   };
-  expect(await keeping(400 * entryBytes, false)).toBe(600n);
-  expect(await keeping(400 * entryBytes, true)).toBe(950n);
-  expect(await keeping(entryBytes, false), "not beyond what the store has").toBe(990n);
+  expect(await keeping(400 * entryBytes, 1e9)).toBe(600n);
+  expect(await keeping(400 * entryBytes, 200 * entryBytes), "before puts are refused").toBe(800n);
+  expect(await keeping(400 * entryBytes, 0)).toBe(950n);
+  expect(await keeping(entryBytes, 1e9), "not beyond what the store has").toBe(990n);
 });
 
 test("the disk is checked early if a fast writer may have filled it (B11)", () => {

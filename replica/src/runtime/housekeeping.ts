@@ -109,10 +109,9 @@ export class Housekeeping {
     const { directory, config, limits, failed, machine, snapshotSender, disk, log: logger } = this.#parts;
     const { log } = directory;
     const durable = machine.durableAppliedIndex;
-    // Removed entries leave free pages for new ones, which matters on a disk on which the file cannot grow.
-    const bytes = disk.report.isTight
-      ? config.logRetainedBytes / limits.tightLogShare
-      : config.logRetainedBytes;
+    // The log shrinks before the disk is low. Otherwise puts would be refused each time it has grown back (B11).
+    const minBytes = config.logRetainedBytes / limits.tightLogShare;
+    const bytes = Math.max(minBytes, Math.min(config.logRetainedBytes, disk.report.growthBytes));
     const retained = log.indexLeaving({ entries: config.logRetainedEntries, bytes });
     let through = durable - limits.compactionMarginEntries;
     if (retained < through || log.bytesAfter(through) > bytes)

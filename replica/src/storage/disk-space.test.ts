@@ -86,7 +86,7 @@ describe("the state of the disk", () => {
     freeBytes = 5 * mebibyte;
     expect(await disk.check()).toMatchObject({ state: "low", reason: "disk" });
     storeFreeBytes = 50 * mebibyte;
-    expect(await disk.check()).toMatchObject({ state: "ok", isTight: true });
+    expect(await disk.check()).toMatchObject({ state: "ok", growthBytes: 0 });
     // The log can only use its own free pages.
     freeBytes = mebibyte;
     expect(await disk.check()).toMatchObject({ state: "full" });
@@ -101,6 +101,14 @@ describe("the state of the disk", () => {
     freeBytes = 30 * mebibyte;
     unwrittenBytes = 16 * mebibyte;
     expect(await watch().check()).toMatchObject({ state: "low", reason: "disk" });
+  });
+
+  it("reports how much the files can grow, whatever the quota and the free pages of the store", async () => {
+    freeBytes = 50 * mebibyte;
+    unwrittenBytes = 6 * mebibyte;
+    usedBytes = 99 * mebibyte;
+    storeFreeBytes = 90 * mebibyte;
+    expect(await watch().check()).toMatchObject({ growthBytes: 20 * mebibyte });
   });
 
   it("reports the room of the store, the quota or the file system, whichever is least", async () => {

@@ -25,8 +25,8 @@ export interface DiskReport extends Space {
   readonly reason: "quota" | "disk" | undefined;
   readonly usedBytes: number;
   readonly hasReserve: boolean;
-  /** The file system has little space, though free pages in the replica's own files may suffice for puts. */
-  readonly isTight: boolean;
+  /** Bytes by which files can grow until the file system is low. At 0, free pages in the store may still suffice for puts. */
+  readonly growthBytes: number;
   /** Whether deletes and a compaction can free enough space for puts. */
   readonly deletesHelp: boolean;
   /** Bytes that can be written before puts are refused. */
@@ -93,7 +93,7 @@ export class DiskSpace {
       totalBytes: 0,
       usedBytes,
       hasReserve: false,
-      isTight: false,
+      growthBytes: Number.POSITIVE_INFINITY,
       deletesHelp: true,
       roomBytes: 0,
     };
@@ -137,9 +137,9 @@ export class DiskSpace {
     const state = byDisk === "ok" ? byQuota : byDisk;
     const reason = state === "ok" ? undefined : byDisk === "ok" ? "quota" : "disk";
     const deletesHelp = freeBytes + store.fileBytes >= lowBytes + limits.spareBytes;
-    const isTight = freeBytes < lowBytes;
+    const growthBytes = Math.max(0, room.storeBytes - freePages(store) - lowBytes);
     const roomBytes = Math.max(0, Math.min(freeBytes, room.storeBytes - lowBytes, quotaBytes - usedBytes));
-    this.#report = { state, reason, ...space, usedBytes, hasReserve, isTight, deletesHelp, roomBytes };
+    this.#report = { state, reason, ...space, usedBytes, hasReserve, growthBytes, deletesHelp, roomBytes };
     return this.#report;
   }
 
@@ -200,7 +200,7 @@ function diskState(
   // A large value needs consecutive pages. The file may have enough free pages and still have to grow.
   if (freeBytes < fullBytes / fileGrowthShare) return "full";
   if (Math.min(storeBytes, logBytes) - spareBytes < fullBytes) return "full";
-  // The log has reached its final size when the store fills the disk, because it is compacted as it grows.
+  // The log has shrunk to its least size when the store fills the disk, because it keeps no more than `growthBytes`.
   return storeBytes - spareBytes < lowBytes ? "low" : "ok";
 }
 
