@@ -144,16 +144,23 @@ function lineOf(keyValue: KeyValue): string {
   return `${json(jsonFromKeyValue(keyValue, "utf8"))}\n`;
 }
 
+function adviceFor(file: string | undefined): string {
+  if (file === undefined) return "The output is incomplete";
+  return canResume(file)
+    ? "Continue it with --resume"
+    : "A compressed file can't be continued: delete it and start again";
+}
+
 function interrupted(error: unknown, file: string | undefined, count: number): unknown {
+  if (file !== undefined && error instanceof Error && "syscall" in error) {
+    // After a failed flush, any part of the file may be missing on disk.
+    const advice = error.syscall === "write" ? adviceFor(file) : "Delete it and start again";
+    const message = `${file} is incomplete, because a write failed: ${error.message}. ${advice}`;
+    return new CliError(exitCodes.error, message, { cause: error });
+  }
   if (!(error instanceof RstoreError)) return error;
   const isOver = error.reason === "compacted";
-  const advice = isOver
-    ? "Its revision is no longer available: start a new export"
-    : file === undefined
-      ? "The output is incomplete"
-      : canResume(file)
-        ? "Continue it with --resume"
-        : "A compressed file can't be continued: delete it and start again";
+  const advice = isOver ? "Its revision is no longer available: start a new export" : adviceFor(file);
   const message = `the export stopped after ${numberText(count)} ${plural(count, "key")}: ${error.message}. ${advice}`;
   return new CliError(exitCodeFrom(error), message, { cause: error });
 }
