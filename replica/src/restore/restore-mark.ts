@@ -8,6 +8,7 @@ import { systemMachine } from "../storage/system/system-machine.ts";
 import { handOver, LOST_AND_FOUND } from "./hand-over.ts";
 
 const NAME = "restoring";
+const SHOWN_NAMES_MAX = 10;
 
 /** Marks a data directory whose restore is not finished. */
 export class RestoreMark {
@@ -70,7 +71,9 @@ async function empty(directory: string): Promise<void> {
     throw new FatalError("wrongDirectory", message);
   }
   if (!names.includes(NAME) && !(await isBlank(directory, names))) {
-    const message = `${directory} is not empty: a restore needs an empty data directory, and leaves the data of an existing store as it is`;
+    const shown = names.slice(0, SHOWN_NAMES_MAX).map((name) => `"${name}"`);
+    if (names.length > shown.length) shown.push("…");
+    const message = `${directory} is not empty: a restore needs an empty data directory, and leaves the data of an existing store as it is. It contains ${shown.join(", ")}`;
     throw new FatalError("wrongDirectory", message);
   }
   const foreign = await foreignName(directory, names);

@@ -38,7 +38,9 @@ test.each([true, false])(
     await refuseUnfinishedRestore(dataDir);
 
     writeFileSync(join(dataDir, "notes"), "");
-    await expect(RestoredDirectory.create(config, failed)).rejects.toThrow("is not empty");
+    await expect(RestoredDirectory.create(config, failed)).rejects.toThrow(
+      /is not empty.*It contains .*"notes"/,
+    );
     rmSync(join(dataDir, "notes"));
     const restored = await RestoredDirectory.create(config, failed);
     expect(restored.memberId).not.toBe(blank.identity.memberId);
