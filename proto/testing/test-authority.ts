@@ -82,7 +82,8 @@ export function opensslAuthority({
     const config = `[req]\nstring_mask=default\ndistinguished_name=subject\nx509_extensions=all\n[subject]\n[all]\n${all}\n`;
     const signer =
       issuer === undefined ? [] : ["-CA", file("ca.crt", issuer.cert), "-CAkey", file("ca.key", issuer.key)];
-    const request = ["-key", file("tls.key", key), "-subj", `/O=Company/CN=${name}`, "-days", `${days}`];
+    const subject = name === "" ? "/" : `/O=Company/CN=${name}`;
+    const request = ["-key", file("tls.key", key), "-subj", subject, "-days", `${days}`];
     if (digest !== undefined) request.push(`-${digest}`);
     const place = ["-config", file("openssl.cnf", config), "-out", join(folder, "tls.crt")];
     execFileSync("openssl", ["req", "-x509", "-new", ...request, ...signer, ...place], { stdio: "pipe" });

@@ -93,6 +93,11 @@ describe("an authority is refused, with advice, if", () => {
   const short = ["basicConstraints=critical,CA:true,pathlen:0"];
   const wrong: readonly (readonly [string, () => Partial<Certified>, string])[] = [
     ["it is none", () => opensslAuthority({ name: "leaf", issuer: root, extensions: leaf }), "isCA: true"],
+    [
+      "it is none and has no subject, as from cert-manager without commonName",
+      () => opensslAuthority({ name: "", issuer: root, extensions: leaf }),
+      "a certificate without a subject in tls.crt is no authority",
+    ],
     ["it may not sign", () => opensslAuthority({ name: "a", extensions: unable }), "isCA: true"],
     ["the key is another one", () => ({ key: root.key }), "does not belong to the first certificate"],
     ["the key is damaged", () => ({ key: "none" }), "tls.key contains no private key"],

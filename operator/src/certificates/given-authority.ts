@@ -56,7 +56,7 @@ function checkChain(chain: readonly string[], roots: readonly string[], nowMs: n
   for (const cert of chain) {
     const { ca, subject } = new X509Certificate(cert);
     if (ca) continue;
-    const name = subject.replaceAll("\n", ", ");
+    const name = subject ? subject.replaceAll("\n", ", ") : "a certificate without a subject";
     throw new AuthorityError(`${name} in tls.crt is no authority: its Certificate needs \`isCA: true\``);
   }
   const last = chain.at(-1)!;
