@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
 import type { V1Pod } from "../kube/objects.ts";
 import { storeFrom } from "../platform/kubernetes/store.ts";
-import { findLostFields, type LostFields } from "./lost-fields.ts";
+import { findLostFields, findOldDefinition, type LostFields } from "./lost-fields.ts";
 
 interface Given {
   /** Fields of the spec that somebody has set. */
@@ -59,4 +59,9 @@ it("a recorded loss lasts until the next edit of the spec, also if the fields st
   });
   expect(lostFields({ managed: backup, status: recordedAt(4) })).toEqual(recordedAt(4).lostFields);
   expect(lostFields({ managed: backup, status: recordedAt(3) })).toBeUndefined();
+});
+
+it("says how to end the pause if the manifest lacks the lost fields, since applying it then is no edit", () => {
+  const [finding] = findOldDefinition(lostFields({ managed: backup }), undefined);
+  expect(finding?.message).toContain("set spec.paused to true and back to false");
 });

@@ -53,6 +53,6 @@ export function findOldDefinition(
   }
   if (lost === undefined) return [];
   return reported(
-    `the store was written while an older CustomResourceDefinition was installed, and has lost ${lost.names.join(", ")}. It is paused until the next edit of its spec: apply its manifest again`,
+    `the store was written while an older CustomResourceDefinition was installed, and has lost ${lost.names.join(", ")}. It is paused until the next edit of its spec: apply its manifest again. To go on without these fields, set spec.paused to true and back to false`,
   );
 }
