@@ -180,6 +180,28 @@ describe("a ReplicatedStore", () => {
     await kubectl.apply(store("volumes", { replicas: 5, storage: { size: "1Gi" } }));
   });
 
+  it("refuses the way back to 0.1.0 once the cluster version has risen", async () => {
+    const report = (clusterVersion: number) => {
+      const status = JSON.stringify({ status: { clusterVersion } });
+      return kubectl.run("patch", "rstore", "back", "--subresource=status", "--type=merge", "-p", status);
+    };
+    await kubectl.apply(store("back", { version: "0.2.0" }));
+    await report(1);
+    await kubectl.apply(store("back", { version: "0.1.0" }));
+    // The version rose just before that edit. The store can still be observed and changed.
+    await report(2);
+    await kubectl.apply(store("back", { version: "0.1.0", paused: true }));
+    await kubectl.apply(store("back", { version: "0.2.0" }));
+    for (const spec of [
+      { version: "0.1.0" },
+      { image: "rstore-replica:0.1.0" },
+      { image: `registry.example:5000/team/rstore-replica:0.1.0@sha256:${"0".repeat(64)}` },
+    ]) {
+      await expect(kubectl.apply(store("back", spec))).rejects.toThrow(/0\.1\.0 can't read the data/);
+    }
+    await kubectl.apply(store("back", { image: "registry.example/own-build:0.1.0" }));
+  });
+
   it("refuses to remove access together with TLS, because access control would stay on", async () => {
     const tls = { clients: "Required" };
     await kubectl.apply(store("reverted", { tls, access: {} }));

@@ -30,6 +30,7 @@ export type Observed = ActContext & {
   readonly image: ResolvedImage;
   /** The version of the replicas, if all have the same one. */
   readonly version: string | undefined;
+  readonly clusterVersion: number | undefined;
   readonly lostFields: LostFields | undefined;
 };
 

@@ -193,6 +193,7 @@ export class Reconciler {
       image,
       selector: labelSelectorOf(selectorLabels(store)),
       version: running,
+      clusterVersion: observed.clusterVersion,
       volumeSize,
       ignoredRestart: ignoredRestart(objects),
       lostFields,

@@ -20,6 +20,7 @@ async function scaleAndBack(site: Site): Promise<void> {
   const status = await site.expectWhole(3);
   expect(status.members?.map(({ slot }) => slot).sort()).toEqual([0, 1, 2]);
   expect(status.clusterId).toBe(clusterId);
+  expect(status.clusterVersion).toBeGreaterThan(1);
   // Claims of removed members are kept.
   expect((await site.claims()).length).toBe(5);
   // The operator does not wait until the Event of a step is written.

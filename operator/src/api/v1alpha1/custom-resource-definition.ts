@@ -20,6 +20,17 @@ const volumesKeepTheirSize = [
   .map((condition) => `(${condition})`)
   .join(" || ");
 
+/** An image of another name may have its own numbering. */
+const namesFirstRelease = (spec: string): string =>
+  `(has(${spec}.version) && ${spec}.version == '0.1.0' || has(${spec}.image) && ${spec}.image.matches('(^|/)rstore-replica:0[.]1[.]0(@|$)'))`;
+
+/** A store that names 0.1.0 already must accept other edits, and writes of its status. */
+const replicasCanReadTheirData = [
+  `!${namesFirstRelease("self.spec")}`,
+  namesFirstRelease("oldSelf.spec"),
+  "!has(self.status) || !has(self.status.clusterVersion) || self.status.clusterVersion <= 1",
+].join(" || ");
+
 /** OpenAPI v3 as a CustomResourceDefinition has it. */
 export interface Schema {
   readonly type?: string;
@@ -122,6 +133,12 @@ export function resourceSchema() {
         fieldPath: ".spec.storage.size",
         message:
           "volumes can't shrink: the size can go back to status.volumeSize at the least. If all claims of a new store are Pending, delete the store and these claims, and create it again",
+      },
+      {
+        rule: replicasCanReadTheirData,
+        fieldPath: ".spec",
+        message:
+          "replicas of 0.1.0 can't read the data of this store, because its cluster version (status.clusterVersion) is above 1: keep version 0.2.0 or newer",
       },
     ),
   };

@@ -98,6 +98,13 @@ export const statusSchema = z
         "x-kubernetes-list-map-keys": ["id"],
       }),
     version: z.string().optional().describe("Version of the replicas, if all have the same."),
+    clusterVersion: z
+      .number()
+      .int()
+      .optional()
+      .describe(
+        "The highest cluster version that a replica has reported. Replicas of 0.1.0 report none, and can't read the data of a version above 1.",
+      ),
     image: z
       .object({
         requested: z.string(),

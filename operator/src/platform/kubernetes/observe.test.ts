@@ -55,7 +55,7 @@ interface Situation {
 const who = memberIn(storeFrom(resource), 0);
 
 /** Observes a store with one slot. */
-async function inputOf({ client = new FakeKubeClient(), pod, claim, storageClassName, ...more }: Situation) {
+function observed({ client = new FakeKubeClient(), pod, claim, storageClassName, ...more }: Situation) {
   const parts: InputParts = {
     client,
     store: storeFrom(
@@ -87,7 +87,11 @@ async function inputOf({ client = new FakeKubeClient(), pod, claim, storageClass
     addressOf: () => more.address ?? nowhere,
     strangerMet: more.strangerMet ?? (() => {}),
   };
-  return (await observe(parts)).input;
+  return observe(parts);
+}
+
+async function inputOf(situation: Situation) {
+  return (await observed(situation)).input;
 }
 
 async function slotOf(situation: Situation) {
@@ -357,6 +361,20 @@ it("slots have the time since when a replica has had no leader, and the node of 
   const ready = await slotOf({ pod: podOn("n1", true), address, outages });
   expect(ready.report).not.toHaveProperty("leaderlessSince");
   expect(await slotOf({ pod: podOn(undefined) })).not.toHaveProperty("nodeName");
+});
+
+it("the cluster version is the highest that a member of the store's cluster has reported", async () => {
+  server = await FakeReplicaServer.start({
+    identity: () => ({ ...who, memberId: 1n, clusterId: 2n }),
+    status: () => ({ header: { leaderId: 0n }, clusterVersion: 2 }),
+  });
+  const versionOf = async (status: Situation["status"], address = server!.address) =>
+    (await observed({ pod: podOn("n1"), address, status })).clusterVersion;
+  const clusterId = "0000000000000002";
+  expect(await versionOf({ clusterId, clusterVersion: 1 })).toBe(2);
+  expect(await versionOf({ clusterId, clusterVersion: 3 })).toBe(3);
+  expect(await versionOf({ clusterId, clusterVersion: 3 }, nowhere)).toBe(3);
+  expect(await versionOf({ clusterId: "0000000000000009" })).toBeUndefined();
 });
 
 it("a request to hand over does not count against a member that handed over and leads again", async () => {

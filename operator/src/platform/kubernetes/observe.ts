@@ -74,6 +74,7 @@ export interface Observation {
   readonly addresses: ReadonlyMap<number, ReplicaAddress>;
   /** Version of the replicas, if all have the same. */
   readonly version: string | undefined;
+  readonly clusterVersion: number | undefined;
   /** Pods whose peer port speaks TLS, by uid. */
   readonly securePods: ReadonlySet<string>;
   readonly readPlaces: ReadPlaces;
@@ -140,9 +141,21 @@ export async function observe(parts: InputParts): Promise<Observation> {
     input,
     addresses,
     version: versions.size === 1 ? [...versions][0] : undefined,
+    clusterVersion: highestClusterVersion(input.status, replicas),
     securePods: new Set(secure.flatMap(([slot]) => objects.pods.get(slot)?.metadata?.uid ?? [])),
     readPlaces: read,
   };
+}
+
+/** The known version stays while replicas are silent or behind. A volume of another cluster does not count. */
+function highestClusterVersion(
+  { clusterId, clusterVersion = 0 }: ReplicatedStoreStatus,
+  replicas: ReadonlyMap<number, ObservedReplica>,
+): number | undefined {
+  const reported = [...replicas.values()]
+    .filter(({ answer }) => answer?.kind === "member" && answer.clusterId === clusterId)
+    .map(({ status }) => status?.clusterVersion ?? 0);
+  return Math.max(clusterVersion, ...reported) || undefined;
 }
 
 /** Members find each other by the names that the peer Service gives them. */
