@@ -57,32 +57,37 @@ describe("a watch whose stream fails", () => {
   });
 
   test.each([
-    [20n, /waits for revision 20, but \S+ had only reached revision 7/],
-    [8n, /a majority may be down/],
-  ])("names the cause of its silence, from revision %s in a store at 7", async (startRevision, cause) => {
-    const now = performance.now.bind(performance);
-    let attempts = 0;
-    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 9_000);
-    const later = setTimeout;
-    const timers = vi
-      .spyOn(globalThis, "setTimeout")
-      .mockImplementation((run, ms) => later(run, ms === 9_000 ? 100 : ms));
-    onTestFinished(() => {
-      clock.mockRestore();
-      timers.mockRestore();
-    });
-    const fake = await replica({
-      watch: async function* (_, { signal }) {
-        attempts++;
-        yield { header: { revision: 7n }, response: { case: "started", value: { id: 1, startRevision } } };
-        await once(signal, "abort");
-      },
-    });
-    const onOutage = vi.fn();
-    using watch = clientOf([fake], { onOutage }).watch({ prefix: "" }, { startRevision });
-    await watch.started();
-    await expect.poll(() => onOutage.mock.lastCall?.[0]?.message, { timeout: 4_000 }).toMatch(cause);
-  });
+    [20n, true, /waits for revision 20, but \S+ had only reached revision 7/],
+    [8n, true, /a majority may be down/],
+    [8n, false, /a proxy may buffer/],
+  ])(
+    "names the cause of its silence, from revision %s of 7, confirmed: %s",
+    async (start, confirms, cause) => {
+      const now = performance.now.bind(performance);
+      let attempts = 0;
+      const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 9_000);
+      const later = setTimeout;
+      const timers = vi
+        .spyOn(globalThis, "setTimeout")
+        .mockImplementation((run, ms) => later(run, ms === 9_000 ? 100 : ms));
+      onTestFinished(() => {
+        clock.mockRestore();
+        timers.mockRestore();
+      });
+      const fake = await replica({
+        watch: async function* (_, { signal }) {
+          attempts++;
+          const value = { id: 1, startRevision: start };
+          if (confirms) yield { header: { revision: 7n }, response: { case: "started", value } };
+          await once(signal, "abort");
+        },
+      });
+      const onOutage = vi.fn();
+      using watch = clientOf([fake], { onOutage }).watch({ prefix: "" }, { startRevision: start });
+      watch.started().catch(() => {});
+      await expect.poll(() => onOutage.mock.lastCall?.[0]?.message, { timeout: 4_000 }).toMatch(cause);
+    },
+  );
 
   test.each<[string, readonly (readonly Events[])[], string, readonly bigint[]]>([
     ["between revisions", [[{ revision: 5n, keys: "ab" }], [{ revision: 6n, keys: "c" }]], "abc", [0n, 6n]],

@@ -216,9 +216,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const responses = streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver);
     /** The revision of the member, while the watch waits for a later start. A member reports no progress before that. */
     let behindAt: bigint | undefined;
+    let hasAnswered = false;
     const silence = (): AttemptError =>
-      behindAt === undefined ? silent(endpoint) : notReached(endpoint, behindAt, position.next);
+      behindAt === undefined ? silent(endpoint, hasAnswered) : notReached(endpoint, behindAt, position.next);
     for await (const { header, response } of withinSilence(responses, silenceMaxMs, silence)) {
+      hasAnswered = true;
       const isBehind =
         response.case === "started" && header !== undefined && header.revision + 1n < position.next;
       behindAt = isBehind ? header.revision : undefined;
@@ -323,8 +325,11 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
   return new RstoreError("compacted", message, { facts: cause.facts, cause });
 }
 
-function silent({ url }: Endpoint): AttemptError {
-  const message = `${url} sent nothing for ${silenceMaxMs} ms: it may be cut off from changes, or a majority may be down`;
+function silent({ url }: Endpoint, hasAnswered: boolean): AttemptError {
+  const cause = hasAnswered
+    ? "it may be cut off from changes, or a majority may be down"
+    : "it may hang or be cut off, a proxy may buffer its responses, or no connection to it may be free";
+  const message = `${url} sent nothing for ${silenceMaxMs} ms: ${cause}`;
   return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true });
 }
 
