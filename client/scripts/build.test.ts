@@ -168,6 +168,22 @@ describe("the built package", { timeout: 120_000 }, () => {
     expect((await run(process.execPath, "edge.js")).stdout).toBe("function\n");
   });
 
+  // As in the edge runtime of Next.js, and in older browsers.
+  it("has a browser bundle that works without process.nextTick, AbortSignal.any and URL.canParse", async () => {
+    const text = `
+      const process = { env: {}, nextTick() { throw new Error("a Node.js API is used"); } };
+      const fetch = async () => ({ status: 413, headers: new Map(), body: null });
+      new Request("http://a"); // Node.js loads this class on first use, and needs its own process for that.
+      Object.assign(globalThis, { process, fetch });
+      delete AbortSignal.any;
+      delete URL.canParse;
+      const { Client } = await import("@rstore/client/browser");
+      const client = new Client({ endpoints: ["http://127.0.0.1:1"], discover: false });
+      console.log(await client.get("a").catch((error) => error.reason ?? error.message));`;
+    writeFileSync(join(project, "next.js"), text);
+    expect((await run(process.execPath, "next.js")).stdout).toBe("too-large\n");
+  });
+
   it.each(["cjs", "esm"] as const)("works in a program that is bundled for Node.js as %s", async (format) => {
     const text = `
       import { Client, textFrom } from "@rstore/client";

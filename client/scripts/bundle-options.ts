@@ -52,6 +52,8 @@ export const browserOptions = {
   entryPoints: { browser: "client/src/browser.ts" },
   platform: "browser",
   target: "es2022",
+  define: { ...clientOptions.define, "AbortSignal.any": "anySignal" },
+  inject: [...clientOptions.inject, "client/scripts/any-signal.ts"],
   splitting: false,
   banner: {},
   plugins: [],

@@ -117,3 +117,28 @@ test.each([
   expect(message).toContain("the browser's console shows the cause");
   expect(message.includes("trusts its certificate")).toBe(isAdvised);
 });
+
+test.each([
+  ["accepts", "no-store"],
+  ["refuses", undefined],
+])("if the runtime %s the option `cache` of a request, the option is %s", async (_accepts, cache) => {
+  class RuntimeRequest {
+    constructor(_url: string, options: RequestInit) {
+      if (options.cache !== cache) throw new Error("The 'cache' field is not implemented.");
+    }
+  }
+  const fetch = vi.fn(async (_url: string, _options: RequestInit) => new Response());
+  onTestFinished(() => void vi.unstubAllGlobals());
+  vi.stubGlobal("Request", RuntimeRequest);
+  vi.stubGlobal("fetch", fetch);
+  const options = { requestId: "1", signal: new AbortController().signal };
+  await connectByFetch("http://a:4001", () => {}).stream("/watch", new Uint8Array(0), options);
+  expect(fetch.mock.calls[0]![1].cache).toBe(cache);
+});
+
+test("the signal of a finished request is aborted, so that a substitute for AbortSignal.any releases it", async () => {
+  const client = clientWith(() => responseOf(new Uint8Array(0), { "content-length": "0" }));
+  const fetch = vi.spyOn(globalThis, "fetch");
+  await client.range({ prefix: "a/" });
+  expect(fetch.mock.calls[0]![1]?.signal?.aborted).toBe(true);
+});

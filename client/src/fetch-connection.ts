@@ -28,6 +28,7 @@ class FetchConnection implements ReplicaConnection, Channel {
   inflight = 0;
   readonly #url: string;
   readonly #closing = new AbortController();
+  readonly #cacheOption = cacheOption();
 
   constructor(url: string) {
     this.#url = url;
@@ -73,6 +74,8 @@ class FetchConnection implements ReplicaConnection, Channel {
       throw this.#errorFrom(cause, timeout.signal, timer.hasPart);
     } finally {
       timer.stop();
+      // Without a native `AbortSignal.any`, the signal of the connection keeps that of the call until an abort.
+      timeout.abort();
       this.inflight--;
     }
   }
@@ -134,7 +137,7 @@ class FetchConnection implements ReplicaConnection, Channel {
       headers: { ...headers, "content-type": type, "connect-protocol-version": "1" },
       body: body as Uint8Array<ArrayBuffer>,
       credentials: "omit",
-      cache: "no-store",
+      ...this.#cacheOption,
       ...rest,
     });
     if (response.redirected && response.ok && response.headers.get("content-type")?.startsWith("text/html")) {
@@ -163,6 +166,20 @@ class FetchConnection implements ReplicaConnection, Channel {
       endpointFailed: true,
       cause,
     });
+  }
+}
+
+/**
+ * A framework may wrap `fetch` in a cache that also keeps responses to POST. Cloudflare Workers with a compatibility
+ * date before 2024-11-11 refuse the option.
+ */
+function cacheOption(): Pick<RequestInit, "cache"> {
+  const option = { cache: "no-store" } as const;
+  try {
+    new Request("http://localhost", option);
+    return option;
+  } catch {
+    return {};
   }
 }
 

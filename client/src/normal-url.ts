@@ -1,9 +1,13 @@
 /** The origin of a URL. A missing scheme becomes `http://`. Returns an empty string if the URL is invalid. */
 export function normalUrl(text: string): string {
   const withScheme = text.includes("://") ? text : `http://${text.trim()}`;
-  if (!URL.canParse(withScheme)) return "";
-  const url = new URL(withScheme);
-  return url.protocol === "http:" || url.protocol === "https:" ? url.origin : "";
+  // Older browsers have no `URL.canParse`.
+  try {
+    const url = new URL(withScheme);
+    return url.protocol === "http:" || url.protocol === "https:" ? url.origin : "";
+  } catch {
+    return "";
+  }
 }
 
 /**
