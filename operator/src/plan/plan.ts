@@ -1,4 +1,3 @@
-import type { Change } from "../api/v1alpha1/types.ts";
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { planDeletion } from "./deletion.ts";
@@ -22,7 +21,7 @@ import {
   obstacleEvents,
   obstaclesOf,
 } from "./obstacles.ts";
-import { type Finding, mergeOutcomes, type Outcome, progress, trouble } from "./outcome.ts";
+import { type Finding, mergeOutcomes, type Outcome, type Proposal, progress, trouble } from "./outcome.ts";
 import { planLostMajority, planRecovery } from "./recovery.ts";
 import { planReplace } from "./replace.ts";
 import { planIdleRestarts, planRollingChange } from "./rolling-change.ts";
@@ -171,7 +170,7 @@ function planSettled(view: View): Outcome {
   const budget = planBudget(view, proposal, isRestart ? undefined : goal.wanted);
   const disruption = planDisruption(view, learners.steps ?? [], choice, budget);
   const { findings, wakeAt } = mergeOutcomes([growth, learners, choice, harmless]);
-  const waiting = disruption.length === 0 && proposal !== undefined ? explainLatch(change) : [];
+  const waiting = disruption.length === 0 && proposal !== undefined ? explainWait(view, proposal) : [];
   return {
     steps: [...(growth.steps ?? []), ...budget, ...(harmless.steps ?? []), ...disruption],
     findings: [...(findings ?? []), ...waiting, ...explainHandovers(view, choice), ...findSharedNode(view)],
@@ -179,9 +178,15 @@ function planSettled(view: View): Outcome {
   };
 }
 
-/** Reports that the next step waits for the latched one. */
-function explainLatch(change: Change | undefined): readonly Finding[] {
-  if (change === undefined) return [];
+/** Reports that the next step waits for the latched one, or for an eviction. */
+function explainWait({ input }: View, { latch }: Proposal): readonly Finding[] {
+  const { change } = input.status;
+  if (change === undefined) {
+    const waits = latch?.voters !== undefined && input.budget?.isEvicting === true;
+    return waits
+      ? [progress(latch.kind, "waiting up to two minutes for a granted eviction to take effect")]
+      : [];
+  }
   const message = `the next step waits for the effect of the last one: ${change.reason}`;
   return [progress(change.kind, message)];
 }

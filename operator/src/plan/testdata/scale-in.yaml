@@ -436,4 +436,4 @@ given:
   budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ], isEvicting: true }
 steps: []
 conditions:
-  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
+  Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4); waiting up to two minutes for a granted eviction to take effect"
