@@ -41,7 +41,7 @@ Example:
     --client-advertise http://a.example:4001 --peer-listen 0.0.0.0:4101 --peer-advertise http://a.example:4101`,
     );
   command
-    .argument("[tool]", "restore, recover or inspect: used by `rstore restore` and `rstore recover`")
+    .argument("[tool]", "used by `rstore restore`, `rstore recover` and `rstore salvage`")
     .allowExcessArguments();
   for (const [key, schema] of Object.entries(configSchema.shape)) {
     // `--leave` alone is `--leave true`.
@@ -81,7 +81,7 @@ async function main(): Promise<void> {
   await run(config, log);
 }
 
-/** Works on data directories for `rstore restore` and `rstore recover`. */
+/** Works on data directories for commands of `rstore`. */
 async function runTool(command: Command, readConfig: () => ReplicaConfig): Promise<void> {
   endWithCommand();
   const { toolNamed } = await import("./restore/tools.ts");

@@ -21,7 +21,7 @@ const onlyNamed: Readonly<Record<string, readonly string[]>> = {
   "client/src/cli/backup/recover-command.ts": ["recover"],
   "client/src/cli/certificates/make-certificates.ts": ["bootstrap"],
   "client/src/cli/exit-codes.ts": ["bootstrap"],
-  "replica/src/main.ts": ["bootstrap", "member add", "restore", "recover"],
+  "replica/src/main.ts": ["bootstrap", "member add", "restore", "recover", "salvage"],
   "replica/src/restore/restore-mark.ts": ["restore", "recover"],
 };
 

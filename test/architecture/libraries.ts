@@ -3,10 +3,16 @@ export const libraries: readonly { readonly library: RegExp; readonly places: re
   { library: /^lmdb$/, places: ["replica/src/storage/system", "replica/src/storage/damage.test"] },
   // Loaded only for backups in S3.
   { library: /^@aws-sdk\//, places: ["client/src/cli/backup/targets"] },
-  // SQLite provides file locks that end with their process. It also tests whether a file system supports mmap.
+  // SQLite provides file locks that end with their process. It also tests whether a file system supports mmap,
+  // and sorts the records of a damaged store.
   {
     library: /^node:sqlite$/,
-    places: ["replica/src/storage/system", "proto/src/program/file-lock", "client/scripts/compile-sources"],
+    places: [
+      "replica/src/storage/system",
+      "replica/src/salvage/record-index",
+      "proto/src/program/file-lock",
+      "client/scripts/compile-sources",
+    ],
   },
   {
     library: /^@connectrpc\//,

@@ -209,12 +209,27 @@ export const folders: readonly Folder[] = [
       "replica/src/mvcc",
       "replica/src/raft",
       "replica/src/runtime",
+      "replica/src/salvage",
       "replica/src/storage",
       "replica/src/storage/system",
       // Asks the members in --join whether a restore is needed.
       "replica/src/tls",
       "replica/src/transport",
       "replica/src/transport/http2",
+    ],
+  },
+  {
+    // Reads the keys of a damaged data directory.
+    name: "replica/src/salvage",
+    imports: [
+      ...boundary,
+      ...contract,
+      "proto/src/backup",
+      "replica/src/apply",
+      "replica/src/mvcc",
+      "replica/src/raft",
+      "replica/src/storage",
+      "replica/src/storage/system",
     ],
   },
   {

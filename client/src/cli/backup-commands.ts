@@ -56,6 +56,7 @@ export function addBackupCommands(program: Command, io: CliIo): void {
     });
   addRestore(program, io);
   addRecover(program, io);
+  addSalvage(program, io);
 }
 
 /** The pod that keeps a store's backups has their place in its environment. */
@@ -169,6 +170,28 @@ ${example("rstore recover /var/lib/rstore")}`,
     .action(async (folders: readonly string[], flags: RecoverFlags, command: Command) => {
       const { recoverCluster } = await import("./backup/recover-command.ts");
       await recoverCluster(new CommandContext(io, command), folders, flags);
+    });
+}
+
+function addSalvage(program: Command, io: CliIo): void {
+  program
+    .command("salvage")
+    .description("save the keys of a damaged data directory to files, when no intact disk is left")
+    .argument("<folder>", "the damaged data directory, which is only read", valueFrom)
+    .argument("<destination>", "a new or empty folder, on another disk if possible", valueFrom)
+    .addHelpText(
+      "after",
+      `
+It writes three files. "rstore import" reads the first two:
+  keys.jsonl       keys with verified values
+  uncertain.jsonl  keys that may have been changed or deleted later, with the newest value that was found
+  lost.jsonl       keys without a readable value
+Users, roles, leases and history are not saved. The exit code is 8 if keys or writes may be missing from keys.jsonl.
+${example("rstore salvage /var/lib/rstore /srv/salvaged")}`,
+    )
+    .action(async (folder: string, destination: string, _flags: object, command: Command) => {
+      const { salvageKeys } = await import("./backup/salvage-command.ts");
+      await salvageKeys(new CommandContext(io, command), folder, destination);
     });
 }
 

@@ -12,6 +12,7 @@ export const exitCodes = {
   outcomeUnknown: 5,
   unavailable: 6,
   lost: 7,
+  incomplete: 8,
 } as const;
 
 /** Ends a command with an exit code and a message on standard error. Without a message, nothing is printed. */

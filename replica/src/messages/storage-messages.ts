@@ -17,7 +17,7 @@ export const storageMessages = defineMessages({
     meaning:
       "The store is damaged or missing, and the log cannot restore it. The member does not vote or serve until it has a snapshot.",
     action:
-      "Let it recover, and check the disk. If no peer answers, bring one back. If no other member has the data, keep this directory and restore a backup.",
+      "Let it recover, and check the disk. If no peer answers, bring one back. If no other member has the data, keep this directory, and restore a backup or salvage its keys (docs/guide/salvage.md).",
   },
   "store.recovered": {
     level: "info",

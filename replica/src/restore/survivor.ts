@@ -11,6 +11,8 @@ import { openDataDirectory } from "../storage/open-data-directory.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
+const LAST_DISK_ADVICE = "If no other is left, restore a backup or salvage its keys (docs/guide/salvage.md)";
+
 const READ_MAX_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -45,7 +47,7 @@ export class Survivor {
           : removedIndex !== undefined
             ? "belongs to a member that was removed from its cluster: leave this folder out"
             : directory.start.kind === "needsSnapshot"
-              ? `has lost its store (${directory.start.reason}): leave this folder out, and restore a backup if no other is left`
+              ? `has lost its store (${directory.start.reason}): leave this folder out. ${LAST_DISK_ADVICE}`
               : undefined;
       if (problem !== undefined) throw new FatalError("wrongDirectory", `${dataDir} ${problem}`);
       const applier = new Applier({
@@ -113,9 +115,7 @@ export class Survivor {
 
 function recoveryError(dataDir: string, cause: FatalError): FatalError {
   const isDamage = cause.reason === "corruptLog" || cause.reason === "corruptStore";
-  const text = isDamage
-    ? `${cause.problem}. Leave this folder out, and restore a backup if no other is left`
-    : cause.message;
+  const text = isDamage ? `${cause.problem}. Leave this folder out. ${LAST_DISK_ADVICE}` : cause.message;
   // A recovery may read several disks, and an error about damage names only a part, such as log/.
   const message = text.includes(dataDir) ? text : `${dataDir}: ${text}`;
   return new FatalError(cause.reason, message, { cause });

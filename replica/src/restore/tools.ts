@@ -1,7 +1,10 @@
+import { once } from "node:events";
 import type { RecoverRequest, ReplacedRequest, ReplacedResult } from "@rstore/proto/backup/restore-stream";
+import type { SalvageRequest } from "@rstore/proto/backup/salvage-stream";
 import { noAccessTo } from "@rstore/proto/words/no-access";
 import { FatalError } from "../errors.ts";
 import type { ReplicaConfig } from "../runtime/config.ts";
+import { salvage } from "../salvage/salvage.ts";
 import { clusterToJoin } from "./cluster-to-join.ts";
 import { recover } from "./recover.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
@@ -36,6 +39,11 @@ const tools: Readonly<Record<string, Tool>> = {
     const report = survivor.report();
     await survivor.close();
     return report;
+  },
+  async salvage({ dataDir }, input) {
+    return salvage(dataDir, await readJson<SalvageRequest>(input), async (part) => {
+      if (!process.stdout.write(`${JSON.stringify(part)}\n`)) await once(process.stdout, "drain");
+    });
   },
 };
 

@@ -63,7 +63,7 @@ export class StoreRecovery {
     // Addresses come from the configuration at the start of the log, and from peers that have called. After a restore,
     // that configuration names no peer.
     if (this.#addresses.length === 0) {
-      return `${lost}, and no peer is known to fetch it from: if this is the only member, restore a backup`;
+      return `${lost}, and no peer is known to fetch it from: if this is the only member, restore a backup or salvage its keys (docs/guide/salvage.md)`;
     }
     return this.#receiver.lacksRoom
       ? `${lost}, and ${NO_ROOM_FOR_SNAPSHOT}`

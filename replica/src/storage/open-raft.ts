@@ -79,8 +79,8 @@ export function openEnvironment(
 /** A damaged log may lack acknowledged entries, so this member must not continue (B7). */
 const CORRUPT_LOG_ADVICE =
   "Entries that this member acknowledged may be lost, so it must not vote again. If the others are a " +
-  "majority, replace it with an empty member. Otherwise keep its data, and recover from an intact disk or " +
-  "restore a backup";
+  "majority, replace it with an empty member. Otherwise keep its data, and recover from an intact disk, " +
+  "restore a backup or salvage its keys (docs/guide/salvage.md)";
 
 export function corruptLogMessage(folder: string, what: string): Advised {
   return { problem: `${folder} is damaged: ${what}`, advice: CORRUPT_LOG_ADVICE };

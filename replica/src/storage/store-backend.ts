@@ -164,10 +164,8 @@ export class StoreBackend implements DurableStore {
   }
 
   #verify(table: Table, key: Uint8Array, record: Buffer): Buffer {
-    if (record.byteLength >= checksumBytes) {
-      const value = record.subarray(checksumBytes);
-      if (record.readUInt32LE(0) === checksumOf(table, key, value)) return value;
-    }
+    const value = verifiedValue(table, key, record);
+    if (value !== undefined) return value;
     throw this.damaged(`a record of ${table} does not match its checksum`);
   }
 
@@ -180,6 +178,13 @@ type Tables = Record<Table, EngineTable>;
 
 function tablesOf(environment: Environment): Tables {
   return Object.fromEntries(tables.map((name) => [name, environment.table(name)])) as Tables;
+}
+
+/** The value in a stored record; undefined if the record is damaged or belongs to another table. */
+export function verifiedValue(table: Table, key: Uint8Array, record: Buffer): Buffer | undefined {
+  if (record.byteLength < checksumBytes) return undefined;
+  const value = record.subarray(checksumBytes);
+  return record.readUInt32LE(0) === checksumOf(table, key, value) ? value : undefined;
 }
 
 function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {

@@ -13,7 +13,7 @@ export class ReplicaTool {
 
   constructor(
     io: CliIo,
-    name: "restore" | "recover" | "replaced" | "inspect" | "belongs",
+    name: "restore" | "recover" | "replaced" | "inspect" | "belongs" | "salvage",
     flags: readonly string[],
   ) {
     this.#child = spawn(process.execPath, [programPath(), name, ...flags], {
@@ -45,6 +45,25 @@ export class ReplicaTool {
     // If the program has ended, its message says why, and not the error of the pipe.
     const drained = once(stdin, "drain").catch(() => this.#ended);
     await Promise.race([drained, this.#ended]);
+  }
+
+  /**
+   * Sends the whole input, and yields the lines of JSON before the result. Call it right after the constructor, and then `end`.
+   * If the caller stops early, the program is killed.
+   */
+  async *parts<T>(input: unknown): AsyncGenerator<T> {
+    const { stdin, stdout } = this.#child;
+    stdout.removeAllListeners("data");
+    stdin.end(JSON.stringify(input));
+    try {
+      for await (const text of stdout) {
+        const lines = (this.#stdout + text).split(/\n(?!$)/);
+        this.#stdout = lines.pop()!;
+        for (const line of lines) yield JSON.parse(line) as T;
+      }
+    } finally {
+      if (!stdout.readableEnded) this.#child.kill("SIGKILL");
+    }
   }
 
   /** Ends the input. Throws a BackupError if the program fails. */

@@ -1,7 +1,8 @@
 import { closeSync, fdatasyncSync, fstatSync, openSync, readSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import type { FileCheck, FileCheckOptions } from "../machine.types.ts";
-import { findTreeDamage, type PageFile, type TreeRoot } from "./lmdb-tree.ts";
+import type { PageFile, TreeRoot } from "./lmdb-page.ts";
+import { findTreeDamage } from "./lmdb-tree.ts";
 
 /*
  * Reading an LMDB data file without mapping it. LMDB trusts what it maps: a file that lacks pages ends the
@@ -23,10 +24,10 @@ interface MetaPage {
   readonly pageBytes: number;
   readonly lastPage: bigint;
   readonly transaction: bigint;
-  readonly trees: readonly TreeRoot[];
+  readonly trees: readonly [free: TreeRoot, names: TreeRoot];
 }
 
-function decodeMeta(bytes: Buffer): MetaPage | undefined {
+export function decodeMeta(bytes: Buffer): MetaPage | undefined {
   if (bytes.byteLength < metaBytes || bytes.readUInt32LE(headerBytes) !== magic) return undefined;
   if ((bytes.readUInt32LE(headerBytes + 4) & 0xffff) !== dataVersion) return undefined;
   const pageBytes = bytes.readUInt32LE(freeTreeAt);

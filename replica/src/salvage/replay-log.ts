@@ -1,0 +1,82 @@
+import { Applier } from "../apply/applier.ts";
+import { AssertionError } from "../assert.ts";
+import { decodeConfiguration } from "../raft/confchange/codec.ts";
+import type { Entry } from "../raft/types.ts";
+import type { KvReader } from "../storage/kv-backend.types.ts";
+import type { SalvagedLog } from "./read-log.ts";
+import { LostRecordError, type SalvagedStore } from "./salvaged-store.ts";
+
+/** The state after the last entry that could be applied. */
+export interface Replayed {
+  readonly reader: KvReader;
+  readonly revision: number;
+  readonly keys: number | undefined;
+  /** Why writes after the revision may be missing. */
+  readonly laterWrites: string | undefined;
+}
+
+/** Applies the entries that the store lacks, in memory. As in a recovery, uncommitted entries count. */
+export function replayLog(store: SalvagedStore, log: SalvagedLog | undefined): Replayed {
+  const { counters, newestRevision } = store.survey;
+  if (counters === undefined) {
+    const laterWrites = "the log can't be applied, because the store's position in it is lost";
+    return { reader: store, revision: newestRevision, keys: undefined, laterWrites };
+  }
+  const { appliedIndex, appliedTerm, clusterId } = counters.applied;
+  const stored = { reader: store, revision: counters.history.revision, keys: counters.history.liveKeys };
+  if (log === undefined) return { ...stored, laterWrites: "the log is missing or unreadable" };
+  // A snapshot was installed, and the log was not reset yet.
+  if (log.entries.some(({ index, term }) => index === appliedIndex && term !== appliedTerm))
+    return { ...stored, laterWrites: undefined };
+  const entries = entriesAfter(log, appliedIndex);
+  const applier = applyWhilePossible(store, clusterId, entries);
+  const state = applier
+    ? {
+        reader: applier.store.overlay,
+        revision: Number(applier.store.revision),
+        keys: applier.store.totalKeys,
+      }
+    : stored;
+  const [reached, { lastIndex }] = [applier?.appliedIndex ?? appliedIndex, log.bounds];
+  if (reached < lastIndex) {
+    const cause = reached - appliedIndex < entries.length ? "needs a lost record" : "is lost";
+    return {
+      ...state,
+      laterWrites: `the log ends with entry ${lastIndex}, but entry ${reached + 1n} ${cause}`,
+    };
+  }
+  const isEndLost = log.isEndLost || reached > lastIndex || newestRevision > state.revision;
+  return { ...state, laterWrites: isEndLost ? "the end of the log is lost" : undefined };
+}
+
+/** The entries up to the first lost one. */
+export function entriesAfter(log: SalvagedLog, after: bigint): Entry[] {
+  return log.entries
+    .filter(({ index }) => index > after)
+    .filter(({ index }, i) => index === after + BigInt(i + 1));
+}
+
+/** Returns undefined if no entry can be applied. */
+function applyWhilePossible(
+  backend: KvReader,
+  clusterId: bigint,
+  entries: readonly Entry[],
+): Applier | undefined {
+  if (entries.length === 0) return undefined;
+  let applied = 0;
+  try {
+    const applier = new Applier({
+      backend,
+      clusterId,
+      decodeConfiguration,
+      comparedAfter: entries.at(-1)!.index,
+    });
+    for (; applied < entries.length; applied++) applier.apply([entries[applied]!]);
+    return applier;
+  } catch (error) {
+    // Records of an outdated page may violate an assertion.
+    if (!(error instanceof LostRecordError || error instanceof AssertionError)) throw error;
+    // The failed entry may be half applied.
+    return applyWhilePossible(backend, clusterId, entries.slice(0, applied));
+  }
+}

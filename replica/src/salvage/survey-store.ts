@@ -1,0 +1,156 @@
+import { ByteWriter } from "../mvcc/bytes.ts";
+import { decodeHistoryMeta, HISTORY_META_KEY, type HistoryMeta } from "../mvcc/meta.ts";
+import { decodeEvent, decodeRevKey, decodeState, encodeRevKey, writeState } from "../mvcc/records.ts";
+import type { Table } from "../storage/kv-backend.types.ts";
+import { tables as tableNames, verifiedValue } from "../storage/store-backend.ts";
+import { appliedKey, decodeStoreMeta, type StoreMeta } from "../storage/store-meta.ts";
+import type { DamagedLmdb, RawRecord, Tables } from "./damaged-lmdb.ts";
+import { Gaps } from "./gaps.ts";
+import { NO_REVISION, type RecordIndex } from "./record-index.ts";
+
+const keyTables = ["rev", "cur", "idx"] as const;
+
+export interface Counters {
+  readonly applied: Pick<StoreMeta, "appliedIndex" | "appliedTerm" | "clusterId">;
+  readonly history: HistoryMeta;
+}
+
+/** The state of the store after one of its last two transactions. */
+interface Version {
+  readonly tables: Tables;
+  readonly counters: Counters | undefined;
+}
+
+export interface Survey {
+  /** Undefined if they are lost in both transactions. */
+  readonly counters: Counters | undefined;
+  readonly gaps: Readonly<Record<Table, Gaps>>;
+  /** The newest revision in any page. It may be above that of the counters. */
+  readonly newestRevision: number;
+}
+
+export function noGaps(): Survey["gaps"] {
+  return { meta: new Gaps(), rev: new Gaps(), cur: new Gaps(), idx: new Gaps() };
+}
+
+/** The versions whose counters are readable, newest first. */
+export function versionsIn(file: DamagedLmdb): (Version & { readonly counters: Counters })[] {
+  return file
+    .transactions()
+    .flatMap((tables) => {
+      const counters = readCounters(file, tables);
+      return counters === undefined ? [] : [{ tables, counters }];
+    })
+    .sort((a, b) => Number(b.counters.applied.appliedIndex - a.counters.applied.appliedIndex));
+}
+
+function readCounters(file: DamagedLmdb, tables: Tables): Counters | undefined {
+  const [applied, history] = [appliedKey, HISTORY_META_KEY].map((key) => {
+    const found = file.walk(tables.get("meta")).find((raw) => raw?.key.equals(key));
+    return found && verifiedValue("meta", key, found.record);
+  });
+  return applied && history && { applied: decodeStoreMeta(applied), history: decodeHistoryMeta(history) };
+}
+
+export function hasEvents(file: DamagedLmdb): boolean {
+  for (let page = 0; page < file.pages; page++) {
+    if (file.recordsIn(page).some(({ key, record }) => verifiedValue("rev", key, record))) return true;
+  }
+  return false;
+}
+
+/** Fills the index with the intact records of the newest usable version. Yields after each record. */
+export function* surveyStore(file: DamagedLmdb, index: RecordIndex): Generator<void, Survey> {
+  for (const version of versionsIn(file)) {
+    const surveyor = new Surveyor(file, index, version);
+    yield* surveyor.readTables();
+    if (!surveyor.isAheadOfCounters) return yield* surveyor.readOtherPages();
+    index.clear();
+  }
+  // Without counters nothing shows whether a table is current, so no table is trusted.
+  const surveyor = new Surveyor(file, index, { tables: new Map(), counters: undefined });
+  yield* surveyor.readTables();
+  return yield* surveyor.readOtherPages();
+}
+
+class Surveyor {
+  /** Whether a record was newer than the counters. If a table refers to it, the counters are in an outdated page. */
+  isAheadOfCounters = false;
+  readonly #file: DamagedLmdb;
+  readonly #index: RecordIndex;
+  readonly #version: Version;
+  readonly #gaps = noGaps();
+  readonly #isRead: Uint8Array;
+  readonly #writer = new ByteWriter();
+  /** The first revision after this version. */
+  readonly #end: Uint8Array | undefined;
+  #newestRevision = 0;
+
+  constructor(file: DamagedLmdb, index: RecordIndex, version: Version) {
+    this.#file = file;
+    this.#index = index;
+    this.#version = version;
+    this.#isRead = new Uint8Array(file.pages);
+    const history = version.counters?.history;
+    this.#end = history && encodeRevKey(history.revision + 1, history.open?.sub ?? 0);
+  }
+
+  *readTables(): Generator<void> {
+    for (const table of tableNames) {
+      const [tree, gaps] = [this.#version.tables.get(table), this.#gaps[table]];
+      for (const raw of this.#file.walk(tree)) {
+        if (raw !== undefined && this.#add(table, raw, true)) {
+          this.#isRead[raw.page] = 1;
+          gaps.addRecord(raw.key);
+        } else gaps.addLoss();
+        yield;
+      }
+      gaps.finish(tree?.records);
+    }
+  }
+
+  /**
+   * Reads free pages, and those below a damaged branch. A record's checksum identifies its table. An event never changes,
+   * so every copy of it is valid.
+   */
+  *readOtherPages(): Generator<void, Survey> {
+    for (let page = 0; page < this.#file.pages; page++) {
+      if (this.#isRead[page]) continue;
+      for (const raw of this.#file.recordsIn(page)) {
+        keyTables.some((table) => this.#add(table, raw, false));
+        yield;
+      }
+    }
+    return { counters: this.#version.counters, gaps: this.#gaps, newestRevision: this.#newestRevision };
+  }
+
+  /** Returns false unless this is an intact record of the table. */
+  #add(table: Table, raw: RawRecord, isInTable: boolean): boolean {
+    const value = verifiedValue(table, raw.key, raw.record);
+    if (value === undefined) return false;
+    if (table === "meta") {
+      this.#index.addMeta(raw.key, value);
+      return true;
+    }
+    const event = table === "rev" ? decodeRevKey(raw.key) : undefined;
+    const { key, state } = event
+      ? decodeEvent(event.main, event.sub, value)
+      : { key: raw.key, state: decodeState(value) };
+    const newest = encodeRevKey(state.main, state.sub);
+    this.#newestRevision = Math.max(this.#newestRevision, state.main);
+    if (this.#end !== undefined && Buffer.compare(newest, this.#end) >= 0) {
+      this.isAheadOfCounters = true;
+      return true;
+    }
+    if (event) this.#index.addEvent(raw);
+    this.#index.addEvidence({
+      key,
+      newest,
+      state: writeState(this.#writer, state),
+      listed: !event && isInTable ? newest : NO_REVISION,
+      linked: event && isInTable ? newest : NO_REVISION,
+      readable: event ? newest : NO_REVISION,
+    });
+    return true;
+  }
+}
