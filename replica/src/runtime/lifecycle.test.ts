@@ -36,7 +36,7 @@ const transport: PeerTransport = {
 };
 
 const disk = {
-  report: { state: "ok" },
+  report: { state: "ok", growthBytes: Number.POSITIVE_INFINITY },
   check: () => Promise.resolve(),
   problem: () => undefined,
   problems: () => [],

@@ -30,7 +30,7 @@ export const healthyDisk = {
   check: async () => {},
   problem: () => undefined,
   problems: () => [],
-  report: { state: "ok", freeBytes: Number.POSITIVE_INFINITY },
+  report: { state: "ok", freeBytes: Number.POSITIVE_INFINITY, growthBytes: Number.POSITIVE_INFINITY },
 } as unknown as DiskWatch;
 
 export const soon = (): number => systemClock.nowMs() + 60_000;

@@ -3,14 +3,18 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { TxnOperation } from "../apply/operation.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
+import type { KvWrite, Table } from "../storage/kv-backend.types.ts";
 import {
+  clusterId,
   hardState,
   openTest,
   removeFolder,
   type TestOptions,
   temporaryFolder,
 } from "../storage/testing/fixtures.ts";
+import { hideRecord } from "../storage/testing/hide-record.ts";
 import { entryOf, put, remove, salvaged, WrittenDisk } from "./salvage-harness.ts";
+import { EVERYTHING } from "./salvaged-store.ts";
 
 function folderForTest(): string {
   const path = temporaryFolder();
@@ -62,15 +66,6 @@ test("the value before a damaged one is uncertain", async () => {
     verified: { b: "banana" },
     uncertain: { a: "apple" },
   });
-});
-
-test("a deleted key does not return from a free page", async () => {
-  const path = await written(async (disk) => {
-    await disk.write(remove("a"), put("c", "cherry"), { type: "compact", revision: 5n });
-    await disk.flush();
-  });
-  expect(readFileSync(join(path, store)).includes("apple")).toBe(true);
-  expect(await salvaged(path)).toEqual({ ...both, revision: 5, verified: { b: "banana", c: "cherry" } });
 });
 
 test("the log is applied up to the entry that compares a lost value, and no part of that entry", async () => {
@@ -184,4 +179,94 @@ test("a store that was set aside long ago is ignored, also if the newer one has 
   cpSync(join(await written(), "store"), join(path, "damaged-store"), { recursive: true });
   writeFileSync(join(path, store), readFileSync(join(path, store)).fill(0, 0, 8192));
   expect(await salvaged(path)).toMatchObject({ uncertain: { a: "apple", b: "berry" } });
+});
+
+function recordsOf({ directory }: WrittenDisk, table: Table): KvWrite[] {
+  return [...directory.store.scan(table, EVERYTHING)].map(([key, value]) => ({ table, key, value }));
+}
+
+/** Replaces the key a by c, and compacts the history. Then writes the former records of `table` again. */
+async function replaceKey(disk: WrittenDisk, table?: Table): Promise<void> {
+  const outdated = table === undefined ? [] : recordsOf(disk, table);
+  await disk.write(remove("a"), put("c", "cherry"), { type: "compact", revision: 5n });
+  await disk.flush();
+  if (table !== undefined) await disk.directory.store.commit(outdated);
+}
+
+const replaced = { ...both, revision: 5, verified: { b: "banana", c: "cherry" } };
+
+test("a deleted key does not return from a free page", async () => {
+  const path = await written(replaceKey);
+  expect(readFileSync(join(path, store)).includes("apple")).toBe(true);
+  expect(await salvaged(path)).toEqual(replaced);
+});
+
+test.each(["cur", "rev", "meta"] as const)(
+  "a deleted key does not return from outdated records of %s",
+  async (table) => {
+    const path = await written((disk) => replaceKey(disk, table));
+    rmSync(join(path, "log"), { recursive: true });
+    expect(await salvaged(path)).toEqual({ ...replaced, laterWrites: expect.any(String) });
+  },
+);
+
+test("a key that a damaged page header hides is rebuilt from its event, unless that gives too many keys", async () => {
+  const hidingKey = async (table?: Table): Promise<string> => {
+    let state = "";
+    const path = await written(async (disk) => {
+      await replaceKey(disk, table);
+      state = Buffer.from(recordsOf(disk, "cur").at(-1)!.value!).toString();
+    });
+    hideRecord(join(path, store), state);
+    return path;
+  };
+  expect(await salvaged(await hidingKey())).toEqual(replaced);
+  expect(await salvaged(await hidingKey("rev"))).toEqual({
+    ...replaced,
+    verified: { b: "banana" },
+    uncertain: { a: "apple", c: "cherry" },
+  });
+});
+
+test("no entry is applied that depends on an uncertain key", async () => {
+  const path = await written(async (disk) => {
+    await replaceKey(disk);
+    await disk.write({ ...put("c", "refused"), expectedModRevision: 0n });
+    await disk.directory.store.commit([{ table: "cur", key: Buffer.from("c"), value: undefined }]);
+  });
+  expect(await salvaged(path)).toMatchObject({
+    revision: 5,
+    uncertain: { c: "cherry" },
+    laterWrites: expect.stringContaining("needs a lost record"),
+  });
+});
+
+test("a log that is older than the superblock is reported", async () => {
+  const old = folderForTest();
+  const path = await written(async (disk) => {
+    cpSync(join(disk.directory.path, "log"), old, { recursive: true });
+    await disk.write(put("b", "berry"));
+  });
+  await (await openTest(path, { decodeConfiguration })).close();
+  cpSync(old, join(path, "log"), { recursive: true });
+  expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
+});
+
+/** The store of `written`, beside a log whose three entries have the term 2. */
+async function withOtherLog(cluster: bigint): Promise<string> {
+  const directory = await openTest(folderForTest());
+  await directory.stampCluster(cluster);
+  const entries = [1n, 2n, 3n].map((index) => entryOf(index, 2n, [put("b", "refused")]));
+  await directory.log.append({ hardState: hardState(2, 0n, 0), entries });
+  await directory.close();
+  cpSync(join(await written(), store), join(directory.path, store));
+  return directory.path;
+}
+
+test("a log that a snapshot has superseded is not applied", async () => {
+  expect(await salvaged(await withOtherLog(clusterId))).toEqual(both);
+});
+
+test("a log of another cluster is refused", async () => {
+  await expect(salvaged(await withOtherLog(9n))).rejects.toThrow("belong to different clusters");
 });

@@ -96,14 +96,14 @@ function lockIfPossible({ lock, directory }: Layout): () => void {
   return () => {};
 }
 
-/** A log that was never compacted replaces the store, unless the store is further. */
+/** A log that was never compacted replaces the store, if it has the store's last entry. */
 async function fromWholeLog(layout: Layout, file: DamagedLmdb): Promise<Source | undefined> {
   if ((await readLog(layout))?.bounds.baseIndex !== 0n) return undefined;
   const log = await readLog(layout, 0n);
   if (log?.clusterId === undefined || entriesAfter(log, 0n).length < log.bounds.lastIndex) return undefined;
   const stored = versionsIn(file)[0]?.counters.applied;
-  if (stored && (stored.appliedIndex > log.bounds.lastIndex || stored.clusterId !== log.clusterId))
-    return undefined;
+  const last = log.entries.find(({ index }) => index === stored?.appliedIndex);
+  if (stored && (last?.term !== stored.appliedTerm || stored.clusterId !== log.clusterId)) return undefined;
   const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId: log.clusterId };
   return {
     survey: { counters: { applied, history: EMPTY_HISTORY }, gaps: noGaps(), newestRevision: 0 },
