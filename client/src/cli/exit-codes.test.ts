@@ -1,11 +1,17 @@
+import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { RstoreError } from "../errors.ts";
 import { peerPortError } from "../peer-url.ts";
-import { adviceFrom } from "./exit-codes.ts";
+import { adviceFrom, exitCodes } from "./exit-codes.ts";
 
 function failedBy(code: string): RstoreError {
   return new RstoreError("unavailable", "can't connect", { cause: Object.assign(new Error(), { code }) });
 }
+
+it("docs/reference/cli.md has a row for each exit code", () => {
+  const reference = readFileSync(new URL("../../../docs/reference/cli.md", import.meta.url), "utf8");
+  expect(Object.values(exitCodes).filter((code) => !reference.includes(`\n| ${code} | `))).toEqual([]);
+});
 
 it("the advice distinguishes an unknown host name from a replica that does not run", () => {
   expect(adviceFrom(failedBy("ENOTFOUND"))).toMatch(/host name is unknown.*--endpoints http:/);

@@ -78,7 +78,7 @@ describe.each(seeds)("a damaged store of seed %i (B7)", (seed) => {
   };
 
   test.each(Object.entries(damages))(
-    "if one page %s, only its values are missing, and their keys are named",
+    "if one page %s, few keys are unverified, and all of them are named",
     async (_, damage) => {
       for (const at of pages) {
         const { verified, uncertain, lost, revision } = await salvageAfter((file) => damage(file, at));

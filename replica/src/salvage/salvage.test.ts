@@ -2,6 +2,7 @@ import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } fr
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { TxnOperation } from "../apply/operation.ts";
+import { HISTORY_META_KEY } from "../mvcc/meta.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { KvWrite, Table } from "../storage/kv-backend.types.ts";
 import {
@@ -209,6 +210,15 @@ test.each(["cur", "rev", "meta"] as const)(
     expect(await salvaged(path)).toEqual({ ...replaced, laterWrites: expect.any(String) });
   },
 );
+
+test("counters that are older than the applied index are not used", async () => {
+  const path = await written(async (disk) => {
+    const outdated = recordsOf(disk, "meta").filter(({ key }) => Buffer.compare(key, HISTORY_META_KEY) === 0);
+    await replaceKey(disk);
+    await disk.directory.store.commit(outdated);
+  });
+  expect(await salvaged(path)).toEqual(replaced);
+});
 
 test("a key that a damaged page header hides is rebuilt from its event, unless that gives too many keys", async () => {
   const hidingKey = async (table?: Table): Promise<string> => {
