@@ -1,4 +1,5 @@
 import { AttemptError } from "./attempt-error.ts";
+import { lateConnectionText } from "./error-texts.ts";
 import { type ConnectionOptions, defaultConnectionOptions, Session } from "./session.ts";
 import type { Connect, LastRequest, ReplicaConnection, StreamedAnswer, StreamOptions } from "./transport.ts";
 
@@ -129,7 +130,7 @@ export class Connection implements ReplicaConnection {
       return;
     }
     this.#session = late;
-    newer?.destroy(`no connection within ${this.#options.connectTimeoutMs} ms`);
+    newer?.destroy(lateConnectionText(this.#options.connectTimeoutMs));
   }
 }
 

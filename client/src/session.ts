@@ -6,7 +6,7 @@ import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { connectSocket } from "./connect-socket.ts";
-import { noAnswerText } from "./error-texts.ts";
+import { lateConnectionText, noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { PacedChunks } from "./paced-chunks.ts";
 import { nextRequestId } from "./request-id.ts";
@@ -90,7 +90,7 @@ export class Session implements Channel {
     // Callers that wait for the connection keep the process running. A slower connection in the background does not.
     this.#socket.unref();
     let timer = setTimeout(() => {
-      const failure = `no connection within ${options.connectTimeoutMs} ms`;
+      const failure = lateConnectionText(options.connectTimeoutMs);
       if (!events.onLate()) return this.destroy(failure);
       this.#isLate = true;
       this.#opening.reject(notConnected(url, failure));

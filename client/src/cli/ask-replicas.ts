@@ -1,6 +1,6 @@
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
-import { timeoutText, withWholeTime } from "../error-texts.ts";
+import { isSilence, timeoutText, withWholeTime } from "../error-texts.ts";
 import { isLateLogin, RstoreError } from "../errors.ts";
 import type { MemberList, ReplicaStatus } from "../types.ts";
 import type { CommandContext } from "./context.ts";
@@ -94,7 +94,7 @@ async function askAgainIfSilent<R extends EndpointResult<unknown>>(
   waitMs: number,
 ): Promise<R> {
   const first = await ask(Math.min(firstMs, waitMs));
-  return first.error?.reason === "deadline-exceeded" && waitMs > firstMs ? ask(waitMs) : first;
+  return isSilence(first.error) && waitMs > firstMs ? ask(waitMs) : first;
 }
 
 /**

@@ -5,7 +5,8 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import type { Command } from "commander";
-import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { defaultConnectionOptions } from "../session.ts";
 import { runCli as rstore } from "../testing/cli-run.ts";
 import { clientOf } from "../testing/client-harness.ts";
 import { FakeReplica, operationError } from "../testing/fake-replica.ts";
@@ -394,6 +395,9 @@ describe("the cluster", () => {
 
   test("status waits a quarter of the timeout for a member that connects slowly, although another has answered", async () => {
     fake.hooks.maintenance = { status: () => ({ header: fake.header(), name: "a" }) };
+    // The timeout of the connection equals that of the first attempt, so it may come first.
+    const early = vi.spyOn(defaultConnectionOptions, "connectTimeoutMs", "get").mockReturnValue(1_900);
+    onTestFinished(() => early.mockRestore());
     const proxy = await new TcpProxy(fake.url, { handshakeMs: 4_500 }).start();
     const shown = await rstore(`--endpoints ${fake.url},${proxy.url} --timeout 40s status --only`.split(" "));
     await proxy.stop();
