@@ -18,6 +18,8 @@ import { withFailingWrites, withLogFiles } from "../testing/log-file-faults.ts";
 import { overwrite } from "../testing/overwrite.ts";
 import { type LogWrite, recordingMachine } from "../testing/record-log-writes.ts";
 import type { DataDirectory } from "../types.ts";
+import { saltBytes } from "./frame.ts";
+import { parseSegmentName } from "./segment-maker.ts";
 
 let folder: string;
 let directory: DataDirectory | undefined;
@@ -93,6 +95,38 @@ describe("log/", () => {
     writeFileSync(inLog(segments().at(-2)!), "");
     await expect(open()).rejects.toThrow(/segment \d+ is empty/);
   });
+
+  it.each([0, 10, 400])(
+    "is refused when a file is cut off %i bytes into an acknowledged write (B10)",
+    async (into) => {
+      const { log } = await open();
+      for (const i of [121, 122])
+        await log.append({ hardState: undefined, entries: entriesOf(i, i, 2, 700) });
+      await directory!.close();
+      const data = Buffer.alloc(700, 122);
+      const path = inLog(segments().find((name) => readFileSync(inLog(name)).includes(data))!);
+      const bytes = readFileSync(path);
+      const frameAt = bytes.lastIndexOf(bytes.subarray(0, saltBytes), bytes.indexOf(data));
+      writeFileSync(path, bytes.subarray(0, frameAt + into));
+      await expect(open()).rejects.toThrow(/log\/ is damaged: segment \d+ is cut off/);
+    },
+  );
+
+  it.each([0, 10, 50])(
+    "opens after a crash %i bytes into a seal that makes its file grow (B6)",
+    async (into) => {
+      const { log } = await open();
+      await log.append({ hardState: undefined, entries: entriesOf(121, 121, 2, 40_000) });
+      const [name, bytes] = segments()
+        .filter(parseSegmentName)
+        .map((one) => [one, readFileSync(inLog(one))] as const)
+        .find(([, { length }]) => length > 40_000)!;
+      await directory!.close();
+      for (const later of segments().filter((one) => one > name)) rmSync(inLog(later));
+      writeFileSync(inLog(name), readFileSync(inLog(name)).subarray(0, bytes.length + into));
+      expect((await open()).log.lastIndex()).toBe(121n);
+    },
+  );
 
   it("is refused when a sector can't be read, and not cut off before it (B10)", async () => {
     const { log } = await open({ logSegmentMaxBytes: 1024 * 1024 });

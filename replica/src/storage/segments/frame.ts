@@ -33,6 +33,9 @@ const headerBytes = saltBytes + 4 * 4 + 8;
 
 const lengthBytes = 4;
 
+/** Space in each segment for its last frame. */
+export const sealMaxBytes = 256;
+
 const holdsIdentity = 1;
 const holdsConfiguration = 2;
 const isSeal = 4;
@@ -226,4 +229,19 @@ export function wasDurable(segment: Buffer, offset: number, salt: Uint8Array): b
     if (frame !== "bad" && durableOffset > offset) return true;
   }
   return false;
+}
+
+/**
+ * Whether the file has lost its end. `last` is its last intact frame, which is no seal. Only the first frame and the seal
+ * can make a file grow. Every other frame leaves room for a seal, so a crash can't cause this (B10).
+ */
+export function isCutOff(
+  segment: Buffer,
+  salt: Uint8Array,
+  last: { readonly begin: number; readonly end: number; readonly checksum: number },
+): boolean {
+  const rest = segment.subarray(last.end);
+  if (rest.byteLength < sealMaxBytes) return last.begin > 0;
+  const hasNext = rest.subarray(0, saltBytes).equals(salt) && rest.readUInt32LE(16) === last.checksum;
+  return hasNext && rest.readUInt32LE(12) > rest.byteLength;
 }

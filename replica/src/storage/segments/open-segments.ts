@@ -4,6 +4,7 @@ import { raiseWriteFailure } from "../guard-write.ts";
 import type { LogFile } from "../machine.types.ts";
 import { corrupt, corruptLogMessage, type LogState, type OpenContext, unknownFormat } from "../open-raft.ts";
 import { systemAfter } from "../system/system-machine.ts";
+import { isCutOff } from "./frame.ts";
 import { LogReplay } from "./replay.ts";
 import { type PlacedSegment, SegmentLog, type SegmentLogState } from "./segment-log.ts";
 import { parseSegmentName, type Segment, SegmentMaker, unfinishedName } from "./segment-maker.ts";
@@ -30,6 +31,7 @@ export async function openSegments(context: OpenContext): Promise<FoundLog | und
   const opened: PlacedSegment[] = [];
   try {
     const { kept, left } = segmentsIn(await files.list(folder));
+    let isEndLost = false;
     for (const { number, salt, name } of kept) {
       const path = join(folder, name);
       const file = await files.openLogFile(path);
@@ -46,7 +48,9 @@ export async function openSegments(context: OpenContext): Promise<FoundLog | und
       const bytes = await readWhole(file, (await files.stat(path))!.sizeBytes);
       segment.sizeBytes = bytes.byteLength;
       replay.read({ ...segment, bytes });
+      if (replay.segment === number) isEndLost = !replay.isSealed && isCutOff(bytes, salt, replay);
     }
+    if (isEndLost && !replay.fault) throw corrupt(`segment ${replay.segment} is cut off`, undefined, "log/");
     const log = await found(context, replay, opened);
     for (const { name } of left) await files.remove(join(folder, name));
     return log;
@@ -96,9 +100,13 @@ async function found(
   if (segments.at(-1)!.number !== current) throw corrupt(`segment ${current} is missing`, undefined, "log/");
   // A segment has its full size before it gets its name, so a crash can't leave it without contents.
   if (segments.at(-1)!.sizeBytes === 0) throw corrupt(`segment ${current} is empty`, undefined, "log/");
-  await writeAgain(opened.find(({ number }) => number === newest)!.file, replay).catch((cause: unknown) => {
+  try {
+    await writeAgain(opened.find(({ number }) => number === newest)!.file, replay);
+    // An unfinished first frame may have made the file grow. `isCutOff` needs that size to be durable.
+    if (replay.isSealed) await segments.at(-1)!.file.sync();
+  } catch (cause) {
     throw raiseWriteFailure(context.gate, cause);
-  });
+  }
   const next = opened.find(({ number }) => number === current + 1);
   const state = { identity, bounds: replay.bounds, baseConfiguration: replay.baseConfiguration };
   const { index, checksum } = replay;

@@ -7,7 +7,14 @@ import type { LogChange, LogMark, LogMedium } from "../log-medium.types.ts";
 import type { BaseConfiguration, LogBounds } from "../log-state.ts";
 import type { StorageIdentity, StorageUsage } from "../types.ts";
 import type { EntryIndex } from "./entry-index.ts";
-import { decodeRecord, type EncodedFrame, encodeFrame, type Frame, recordBytes } from "./frame.ts";
+import {
+  decodeRecord,
+  type EncodedFrame,
+  encodeFrame,
+  type Frame,
+  recordBytes,
+  sealMaxBytes,
+} from "./frame.ts";
 import type { Segment, SegmentMaker } from "./segment-maker.ts";
 
 /** A segment with its offset from the beginning of all segments. */
@@ -32,9 +39,6 @@ export interface SegmentLogOptions extends GuardOptions {
   readonly maker: SegmentMaker;
   readonly damaged: (what: string) => FatalError;
 }
-
-/** Space in each segment for its last frame. */
-const sealMaxBytes = 256;
 
 const windowMinBytes = 4096;
 const windowMaxBytes = 1024 * 1024;
