@@ -20,6 +20,8 @@ export interface Layout {
   /** The number of starts since the store was last fully verified. */
   readonly startsMark: string;
   readonly damagedStore: string;
+  /** A small store that was damaged after `damagedStore`. It is usually empty. */
+  readonly newerDamagedStore: string;
   readonly snapshots: string;
   readonly incoming: string;
   /**
@@ -47,6 +49,7 @@ export function layoutOf(directory: string): Layout {
     damageMark: at("store", "damaged"),
     startsMark: at("store", "starts"),
     damagedStore: at("damaged-store"),
+    newerDamagedStore: at("damaged-store", "newer"),
     snapshots: at("snapshots"),
     incoming: at("incoming"),
     resetMark: at("resetting"),

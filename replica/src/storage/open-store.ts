@@ -1,5 +1,7 @@
+import { relative } from "node:path";
 import { FatalError } from "../errors.ts";
 import { isOfLmdb } from "./io-error.ts";
+import { durableRename } from "./layout.ts";
 import type { FileCheck } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { StoreBackend } from "./store-backend.ts";
@@ -10,6 +12,8 @@ import { StoreBackend } from "./store-backend.ts";
  */
 const walkAfterStarts = 2;
 const READ_TRIES = 3;
+/** An empty store is smaller, also with pages of 64 KiB. */
+const EMPTY_MAX_BYTES = 1024 * 1024;
 
 export interface OpenedStore {
   readonly store: StoreBackend;
@@ -101,9 +105,13 @@ async function setAside(context: OpenContext, why: string): Promise<OpenedStore>
   const { layout, machine, notes, options } = context;
   if (options.keepsDamaged === true) throw new FatalError("corruptStore", `store/ is damaged: ${why}`);
   const { files } = machine;
-  await files.remove(layout.damagedStore);
-  await files.rename(layout.store, layout.damagedStore);
-  await files.syncFolder(layout.directory);
-  notes.push(`store/ was set aside as damaged-store/: ${why}`);
+  // An empty store that waited for a snapshot must not replace the last copy of the data.
+  const keepsOlder =
+    (await files.stat(layout.damagedStore)) !== undefined &&
+    ((await files.stat(layout.storeFile))?.sizeBytes ?? 0) <= EMPTY_MAX_BYTES;
+  const target = keepsOlder ? layout.newerDamagedStore : layout.damagedStore;
+  await files.remove(target);
+  await durableRename(files, layout.store, target);
+  notes.push(`store/ was set aside as ${relative(layout.directory, target)}/: ${why}`);
   return { store: await openBackend(context), lost: why };
 }

@@ -32,8 +32,8 @@ export const storageMutations: readonly Mutation[] = [
     themes: ["damage"],
     faults: ["B7"],
     file: "storage/store-backend.ts",
-    search: "if (record.readUInt32LE(0) === checksumOf(table, key, value)) return value;",
-    replace: "if (table !== undefined) return value;",
+    search: "return record.readUInt32LE(0) === checksumOf(table, key, value) ? value : undefined;",
+    replace: "return value;",
   },
   {
     name: "believes-a-log-whose-end-is-missing",
