@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { put, WrittenDisk } from "@rstore/replica/internal/salvage/salvage-harness";
 import { expect, test } from "vitest";
@@ -61,7 +61,7 @@ test("a new cluster imports the keys of a disk that a recovery refuses (B7)", as
   ]);
 });
 
-test("swapped arguments and a wrong folder are refused, and leave no files", async () => {
+test("swapped arguments, a wrong folder and the remains of an interrupted run are refused", async () => {
   const [folder, empty] = [await writeDisk(), scratchDirectory("salvaged")];
   expect(await rstore(undefined, ["salvage", empty, folder])).toMatchObject({
     code: 2,
@@ -72,4 +72,8 @@ test("swapped arguments and a wrong folder are refused, and leave no files", asy
     stderr: expect.stringContaining("name the folder that contains store/"),
   });
   expect(readdirSync(empty)).toEqual([]);
+  mkdirSync(join(empty, "unfinished"));
+  expect((await rstore(undefined, ["salvage", folder, empty])).stderr).toContain(
+    "an unfinished salvage: delete",
+  );
 });

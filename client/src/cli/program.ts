@@ -70,7 +70,7 @@ export function createProgram(io: CliIo): Command {
       "after",
       `
 Exit codes: 0 done, 1 error, 2 usage, 3 no such key, 4 not applied, 5 outcome unknown, 6 unavailable,
-7 lock or leadership lost.
+7 lock or leadership lost, 8 incomplete salvage.
 The JSON output of every command: docs/reference/cli.md in the repository of rstore.`,
     )
     .showHelpAfterError(usageHint)

@@ -178,7 +178,7 @@ function explainLostStores(view: View, slots: readonly Slot[], isOtherLeft: bool
   const problem = `The folder store/ was lost or damaged in ${describeSlots(view, indicesOf(slots))}`;
   const advice = isOtherLeft
     ? 'has to be fetched from another member first: see "When the majority is lost" in docs/guide/troubleshooting.md'
-    : "no other disk is left: bring back a lost disk, or restore a backup (docs/guide/backup.md)";
+    : "no other disk is left: bring back a lost disk, restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)";
   return [`${problem}, and ${advice}`];
 }
 

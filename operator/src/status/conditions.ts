@@ -84,7 +84,7 @@ function lostStoresNote(view: View, down: readonly number[], voters: number): st
   });
   if (slots.length === 0) return "";
   if (slots.length === voters) {
-    return ". The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)";
+    return ". The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)";
   }
   return `. The folder store/ was lost or damaged in ${describeSlots(view, slots)}, and is fetched from a member that has it: keep the claims of all members`;
 }

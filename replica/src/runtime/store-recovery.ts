@@ -67,7 +67,7 @@ export class StoreRecovery {
     }
     return this.#receiver.lacksRoom
       ? `${lost}, and ${NO_ROOM_FOR_SNAPSHOT}`
-      : `${lost} and is being fetched from a peer: if all members report this, restore a backup`;
+      : `${lost} and is being fetched from a peer: if all members report this, restore a backup or salvage the keys (docs/guide/salvage.md)`;
   }
 
   start(): void {

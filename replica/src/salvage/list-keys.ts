@@ -9,8 +9,8 @@ const BATCH_BYTES = 256 * 1024;
 /** The other fields of a key as JSON. */
 const KEY_OVERHEAD_BYTES = 128;
 
-/** Yields each key once, in batches. `reader` is the store with the entries that were applied to it. */
-export function* listKeys(store: SalvagedStore, reader: KvReader): Generator<SalvagedKey[]> {
+/** Yields each key once, in batches. `reader` is the state after the log, and `store` its base unless the log sufficed. */
+export function* listKeys(store: SalvagedStore | undefined, reader: KvReader): Generator<SalvagedKey[]> {
   let [batch, bytes]: [SalvagedKey[], number] = [[], 0];
   for (const found of allKeys(store, reader)) {
     batch.push(found);
@@ -22,8 +22,8 @@ export function* listKeys(store: SalvagedStore, reader: KvReader): Generator<Sal
   yield batch;
 }
 
-function* allKeys(store: SalvagedStore, reader: KvReader): Generator<SalvagedKey> {
-  store.isStrict = false;
+function* allKeys(store: SalvagedStore | undefined, reader: KvReader): Generator<SalvagedKey> {
+  if (store) store.isStrict = false;
   for (const [key, record] of reader.scan("cur", EVERYTHING)) {
     const state = decodeState(record);
     const event = reader.get("rev", encodeRevKey(state.main, state.sub));
@@ -31,11 +31,11 @@ function* allKeys(store: SalvagedStore, reader: KvReader): Generator<SalvagedKey
       ? describe("verified", decodeEvent(state.main, state.sub, event))
       : unverified(store, key, state);
   }
-  for (const { key, state } of store.uncertainKeys()) yield unverified(store, key, decodeState(state));
+  for (const { key, state } of store?.uncertainKeys() ?? []) yield unverified(store, key, decodeState(state));
 }
 
-function unverified(store: SalvagedStore, key: Uint8Array, state: KeyState): SalvagedKey {
-  const event = store.newestEventOf(key);
+function unverified(store: SalvagedStore | undefined, key: Uint8Array, state: KeyState): SalvagedKey {
+  const event = store?.newestEventOf(key);
   // A value from before the key was deleted and created again is not offered.
   return event?.state.create === state.create
     ? describe("uncertain", event)

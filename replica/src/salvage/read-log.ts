@@ -12,15 +12,16 @@ import {
   type LogBounds,
 } from "../storage/log-state.ts";
 import { unknownFormat } from "../storage/open-raft.ts";
-import { decodeFrame, type FoundFrame } from "../storage/segments/frame.ts";
+import { decodeFrame, type FoundFrame, isCutOff } from "../storage/segments/frame.ts";
 import { parseSegmentName } from "../storage/segments/segment-maker.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
+import type { StorageIdentity } from "../storage/types.ts";
 import { DamagedFile } from "./damaged-file.ts";
 import { DamagedLmdb, type Tables } from "./damaged-lmdb.ts";
 
 export interface SalvagedLog {
-  readonly clusterId: bigint | undefined;
+  readonly identity: StorageIdentity | undefined;
   /** The newest bounds that are readable. */
   readonly bounds: LogBounds;
   /** In order. Lost entries are left out. */
@@ -64,7 +65,7 @@ function readSegments(folder: string, isWanted: Filter): SalvagedLog | undefined
     .sort((a, b) => a.number - b.number);
   const entries: Entry[] = [];
   let last: FoundFrame | undefined;
-  let clusterId: bigint | undefined;
+  let identity: StorageIdentity | undefined;
   let isEndLost = false;
   let current = 0;
   for (const { name, salt, number } of segments) {
@@ -76,13 +77,14 @@ function readSegments(folder: string, isWanted: Filter): SalvagedLog | undefined
       const kept = lastIndexKept(last, frame);
       while (entries.length > 0 && entries.at(-1)!.index > kept) entries.pop();
       for (const entry of frame.entries) if (isWanted(entry)) entries.push(entry);
-      clusterId = frame.identity?.clusterId ?? clusterId;
+      identity = frame.identity ?? identity;
       last = frame;
       current = frame.isSeal ? number + 1 : number;
-      isEndLost = frame.isSeal || file.unreadableTo > end;
+      const place = { begin: end - frame.byteLength, end, checksum: frame.checksum };
+      isEndLost = frame.isSeal || file.unreadableTo > end || isCutOff(bytes, salt, place);
     }
   }
-  return last && { clusterId, bounds: last.bounds, entries, isEndLost };
+  return last && { identity, bounds: last.bounds, entries, isEndLost };
 }
 
 /** Continues after damage with the next frame that relied on the damaged bytes. Other frames are left from unfinished writes. */
@@ -131,8 +133,8 @@ function readLmdbLog(path: string, isWanted: Filter): SalvagedLog | undefined {
         const record = raw && decodeLogRecord(raw.key, raw.record);
         return typeof record === "object" && isWanted(record.entry) ? [record.entry] : [];
       });
-      const clusterId = readMeta(tables, identityKey, decodeIdentity)?.clusterId;
-      return { clusterId, bounds, entries: [...entries], isEndLost: age > 0 || transactions.length < 2 };
+      const identity = readMeta(tables, identityKey, decodeIdentity);
+      return { identity, bounds, entries: [...entries], isEndLost: age > 0 || transactions.length < 2 };
     }
     return undefined;
   } finally {

@@ -1,10 +1,12 @@
 import { Applier } from "../apply/applier.ts";
 import { AssertionError } from "../assert.ts";
+import { EMPTY_HISTORY } from "../mvcc/meta.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import type { KvReader } from "../storage/kv-backend.types.ts";
 import type { SalvagedLog } from "./read-log.ts";
-import { LostRecordError, type SalvagedStore } from "./salvaged-store.ts";
+import { LostRecordError } from "./salvaged-store.ts";
+import type { Survey } from "./survey-store.ts";
 
 /** The state after the last entry that could be applied. */
 export interface Replayed {
@@ -16,8 +18,11 @@ export interface Replayed {
 }
 
 /** Applies the entries that the store lacks, in memory. As in a recovery, uncommitted entries count. */
-export function replayLog(store: SalvagedStore, log: SalvagedLog | undefined): Replayed {
-  const { counters, newestRevision } = store.survey;
+export function replayLog(
+  store: KvReader,
+  { counters, newestRevision }: Omit<Survey, "gaps">,
+  log: SalvagedLog | undefined,
+): Replayed {
   if (counters === undefined) {
     const laterWrites = "the log can't be applied, because the store's position in it is lost";
     return { reader: store, revision: newestRevision, keys: undefined, laterWrites };
@@ -45,12 +50,33 @@ export function replayLog(store: SalvagedStore, log: SalvagedLog | undefined): R
       laterWrites: `the log ends with entry ${lastIndex}, but entry ${reached + 1n} ${cause}`,
     };
   }
+  if (log.identity?.removedIndex !== undefined)
+    return { ...state, laterWrites: "this member was removed, and its cluster went on without it" };
   const isEndLost = log.isEndLost || reached > lastIndex || newestRevision > state.revision;
   return { ...state, laterWrites: isEndLost ? "the end of the log is lost" : undefined };
 }
 
+/** Applies a log that was never compacted to an empty store. */
+export function replayFromStart(log: SalvagedLog, { counters }: Survey): Replayed | undefined {
+  const clusterId = log.identity?.clusterId;
+  if (clusterId === undefined) return undefined;
+  const { appliedIndex, appliedTerm } = counters?.applied ?? {};
+  const all = entriesAfter(log, 0n);
+  // A snapshot may have superseded uncommitted entries.
+  const agrees =
+    counters === undefined || all.some(({ index, term }) => index === appliedIndex && term === appliedTerm);
+  const entries = agrees ? all : all.filter(({ index }) => index <= log.bounds.hardState.commit);
+  const empty: KvReader = { get: () => undefined, scan: () => [].values() };
+  const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId };
+  return replayLog(
+    empty,
+    { counters: { applied, history: EMPTY_HISTORY }, newestRevision: 0 },
+    { ...log, entries },
+  );
+}
+
 /** The entries up to the first lost one. */
-export function entriesAfter(log: SalvagedLog, after: bigint): Entry[] {
+function entriesAfter(log: SalvagedLog, after: bigint): Entry[] {
   return log.entries
     .filter(({ index }) => index > after)
     .filter(({ index }, i) => index === after + BigInt(i + 1));

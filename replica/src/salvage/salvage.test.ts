@@ -280,3 +280,60 @@ test("a log that a snapshot has superseded is not applied", async () => {
 test("a log of another cluster is refused", async () => {
   await expect(salvaged(await withOtherLog(9n))).rejects.toThrow("belong to different clusters");
 });
+
+describe("with a log that was never compacted, and whose end is erased", () => {
+  async function young(): Promise<string> {
+    const disk = await WrittenDisk.create(folderForTest());
+    const { directory, applier } = disk;
+    await disk.write(put("a", "apple"));
+    await disk.write(put("b", "banana"));
+    await directory.store.commit(applier.freeze()!.writes);
+    await directory.close();
+    changeLogAt(directory.path, "banana", (bytes, at) => bytes.fill(0, at));
+    return directory.path;
+  }
+
+  test("newer keys in a store without counters are saved", async () => {
+    const path = await young();
+    writeFileSync(join(path, store), readFileSync(join(path, store)).fill(0, 0, 8192));
+    expect(await salvaged(path)).toMatchObject({ uncertain: both.verified });
+  });
+
+  test("the log supplies a value that the store has lost", async () => {
+    const path = await young();
+    damage(path, store, "apple");
+    expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
+  });
+});
+
+function changeLogAt(path: string, text: string, change: (bytes: Buffer, at: number) => Buffer): void {
+  for (const file of globSync(join(path, log))) {
+    const bytes = readFileSync(file);
+    if (bytes.includes(text)) writeFileSync(file, change(bytes, bytes.indexOf(text)));
+  }
+}
+
+test("a segment that is cut off is reported", async () => {
+  const path = await written((disk) => disk.write(put("b", "berry")));
+  changeLogAt(path, "berry", (bytes, at) => bytes.subarray(0, at));
+  expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
+});
+
+test("a removed member is reported, and after its reset the error names the folder with its data", async () => {
+  const path = await written(({ directory }) => directory.markRemoved(3n));
+  const outcome = { ...both, laterWrites: expect.stringContaining("was removed") };
+  expect(await salvaged(path)).toEqual(outcome);
+  writeFileSync(join(path, "resetting"), "0123456789abcdef");
+  await (await openTest(path)).close();
+  await expect(salvaged(path)).rejects.toThrow(/blank replica: .*removed-0123456789abcdef/);
+  expect(await salvaged(join(path, "removed-0123456789abcdef"))).toEqual(outcome);
+});
+
+test("a store that was set aside stays when the empty one after it is damaged, too (B7)", async () => {
+  const path = await written();
+  for (let start = 0; start < 3; start++) {
+    writeFileSync(join(path, "store", "damaged"), "");
+    await (await openTest(path, { decodeConfiguration })).close();
+  }
+  expect(await salvaged(path)).toEqual(both);
+});

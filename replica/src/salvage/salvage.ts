@@ -1,28 +1,22 @@
-import { statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { SalvagePart, SalvageRequest, SalvageResult } from "@rstore/proto/backup/salvage-stream";
 import { formatId } from "@rstore/proto/words/ids";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
-import { EMPTY_HISTORY } from "../mvcc/meta.ts";
 import { type Layout, layoutOf } from "../storage/layout.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { DamagedLmdb } from "./damaged-lmdb.ts";
 import { listKeys } from "./list-keys.ts";
 import { readLog, type SalvagedLog } from "./read-log.ts";
 import { RecordIndex } from "./record-index.ts";
-import { entriesAfter, replayLog } from "./replay-log.ts";
+import { replayFromStart, replayLog } from "./replay-log.ts";
 import { SalvagedStore } from "./salvaged-store.ts";
-import { hasEvents, noGaps, type Survey, surveyStore, versionsIn } from "./survey-store.ts";
+import { isFilled, type Survey, surveyStore } from "./survey-store.ts";
 
 const PROGRESS_EVERY_RECORDS = 1000;
 
 type Send = (part: SalvagePart) => Promise<void>;
-
-/** The state to begin with, and the log that continues it. */
-interface Source {
-  readonly survey: Survey;
-  readonly log: SalvagedLog | undefined;
-}
 
 /** Sends the keys that are left in a damaged data directory, which is only read (ADR 25). */
 export async function salvage(
@@ -44,20 +38,7 @@ export async function salvage(
     if (path === layout.storeFile) open.defer(lockIfPossible(layout));
     const file = open.adopt(new DamagedLmdb(path), (it) => it.close());
     const index = open.adopt(new RecordIndex(join(scratch, "records.sqlite")), (it) => it.close());
-    const { survey, log } =
-      (await fromWholeLog(layout, file)) ?? (await fromStore(layout, surveyStore(file, index), send));
-    const store = new SalvagedStore(file, index, survey);
-    const { reader, revision, keys: expectedKeys, laterWrites } = replayLog(store, log);
-    await send({
-      type: "begin",
-      revision,
-      clusterId: formatId(survey.counters?.applied.clusterId ?? log?.clusterId ?? 0n),
-    });
-    for (const keys of listKeys(store, reader)) await send({ type: "keys", keys });
-    return {
-      ...(expectedKeys !== undefined && { expectedKeys }),
-      ...(laterWrites !== undefined && { laterWrites }),
-    };
+    return await sendKeys(layout, file, index, send);
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code !== "ERR_SQLITE_ERROR") throw cause;
@@ -68,21 +49,48 @@ export async function salvage(
   }
 }
 
+async function sendKeys(
+  layout: Layout,
+  file: DamagedLmdb,
+  index: RecordIndex,
+  send: Send,
+): Promise<SalvageResult> {
+  const survey = await withProgress(surveyStore(file, index), send);
+  const log = await readLog(layout, survey.counters?.applied.appliedIndex);
+  const clusterId = clusterOf(layout, survey, log);
+  const uncompacted = log?.bounds.baseIndex === 0n ? await readLog(layout, 0n) : undefined;
+  const fromLog = uncompacted && replayFromStart(uncompacted, survey);
+  const store = new SalvagedStore(file, index, survey, fromLog?.reader);
+  const fromStore = replayLog(store, survey, log);
+  const usesLog =
+    fromLog !== undefined && fromLog.revision >= Math.max(fromStore.revision, survey.newestRevision);
+  const { reader, revision, keys: expectedKeys, laterWrites } = usesLog ? fromLog : fromStore;
+  await send({ type: "begin", revision, clusterId: formatId(clusterId ?? 0n) });
+  for (const keys of listKeys(usesLog ? undefined : store, reader)) await send({ type: "keys", keys });
+  return {
+    ...(expectedKeys !== undefined && { expectedKeys }),
+    ...(laterWrites !== undefined && { laterWrites }),
+  };
+}
+
 /** Throws if permissions hide the path. */
 function exists(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
-/** `damaged-store/` has the data unless `store/` was filled again. */
-function chooseStore({ storeFile, damagedStore }: Layout): string {
-  const aside = join(damagedStore, basename(storeFile));
-  if (!exists(aside)) return storeFile;
-  const file = new DamagedLmdb(storeFile);
-  try {
-    return versionsIn(file).length > 0 || hasEvents(file) ? storeFile : aside;
-  } finally {
-    file.close();
-  }
+/** The file of the newest store that is not empty. A replica replaces a damaged store by an empty one. */
+function chooseStore({ storeFile, newerDamagedStore, damagedStore }: Layout): string {
+  const aside = [newerDamagedStore, damagedStore].map((folder) => join(folder, basename(storeFile)));
+  const paths = [storeFile, ...aside].filter(exists);
+  const filled = paths.find((path) => {
+    const file = new DamagedLmdb(path);
+    try {
+      return isFilled(file);
+    } finally {
+      file.close();
+    }
+  });
+  return filled ?? paths.at(-1) ?? storeFile;
 }
 
 /** Throws if a replica runs. A directory that can't be locked, such as a read-only one, is read without the lock. */
@@ -96,31 +104,27 @@ function lockIfPossible({ lock, directory }: Layout): () => void {
   return () => {};
 }
 
-/** A log that was never compacted replaces the store, if it has the store's last entry. */
-async function fromWholeLog(layout: Layout, file: DamagedLmdb): Promise<Source | undefined> {
-  if ((await readLog(layout))?.bounds.baseIndex !== 0n) return undefined;
-  const log = await readLog(layout, 0n);
-  if (log?.clusterId === undefined || entriesAfter(log, 0n).length < log.bounds.lastIndex) return undefined;
-  const stored = versionsIn(file)[0]?.counters.applied;
-  const last = log.entries.find(({ index }) => index === stored?.appliedIndex);
-  if (stored && (last?.term !== stored.appliedTerm || stored.clusterId !== log.clusterId)) return undefined;
-  const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId: log.clusterId };
-  return {
-    survey: { counters: { applied, history: EMPTY_HISTORY }, gaps: noGaps(), newestRevision: 0 },
-    log,
-  };
-}
-
-async function fromStore(layout: Layout, steps: Generator<void, Survey>, send: Send): Promise<Source> {
-  let step = steps.next();
-  for (let records = 1; !step.done; records++, step = steps.next()) {
+async function withProgress(steps: Generator<void, Survey>, send: Send): Promise<Survey> {
+  for (let records = 1; ; records++) {
+    const step = steps.next();
+    if (step.done) return step.value;
     if (records % PROGRESS_EVERY_RECORDS === 0) await send({ type: "progress", records });
   }
-  const applied = step.value.counters?.applied;
-  const log = await readLog(layout, applied?.appliedIndex);
-  if (applied !== undefined && log?.clusterId !== undefined && log.clusterId !== applied.clusterId) {
-    const message = `the store and the log in ${layout.directory} belong to different clusters: salvage a copy with only one of them`;
+}
+
+/** Undefined if the id is lost. Throws if the directory has the data of no cluster, or of two. */
+function clusterOf({ directory }: Layout, survey: Survey, log: SalvagedLog | undefined): bigint | undefined {
+  const [ofStore, ofLog] = [survey.counters?.applied.clusterId, log?.identity?.clusterId];
+  if (ofStore !== undefined && ofLog !== undefined && ofStore !== ofLog) {
+    const message = `the store and the log in ${directory} belong to different clusters: salvage a copy with only one of them`;
     throw new FatalError("wrongDirectory", message);
   }
-  return { survey: step.value, log };
+  if (log?.bounds.lastIndex === 0n && !log.isEndLost && survey.newestRevision === 0) {
+    const former = readdirSync(directory).find((name) => name.startsWith(REMOVED_PREFIX));
+    const advice = former
+      ? `the data of its former member is in ${join(directory, former)}`
+      : "it has no keys";
+    throw new FatalError("wrongDirectory", `${directory} belongs to a blank replica: ${advice}`);
+  }
+  return ofStore ?? ofLog;
 }

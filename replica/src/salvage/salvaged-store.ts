@@ -4,7 +4,7 @@ import type { KvReader, ScanOptions, Table } from "../storage/kv-backend.types.t
 import { verifiedValue } from "../storage/store-backend.ts";
 import type { DamagedLmdb } from "./damaged-lmdb.ts";
 import { judgeKey, type Verdict } from "./judge-key.ts";
-import type { Evidence, RecordIndex } from "./record-index.ts";
+import { type Evidence, NO_REVISION, type RecordIndex } from "./record-index.ts";
 import type { Survey } from "./survey-store.ts";
 
 export const EVERYTHING: ScanOptions = { start: NO_BYTES, end: undefined };
@@ -16,17 +16,20 @@ export class LostRecordError extends Error {}
 export class SalvagedStore implements KvReader {
   /** While set, reads throw LostRecordError instead of skipping records, so that no entry is applied with a wrong result. */
   isStrict = true;
-  readonly survey: Survey;
+  readonly #survey: Survey;
   readonly #file: DamagedLmdb;
   readonly #index: RecordIndex;
+  readonly #logged: KvReader | undefined;
   readonly #trustsRebuilt: boolean;
   /** Whether as many keys exist for certain as the store has counted. Then no other key exists. */
   readonly #hasAllKeys: boolean;
 
-  constructor(file: DamagedLmdb, index: RecordIndex, survey: Survey) {
+  /** @param logged the state after the first entries of the log, whose events replace lost ones */
+  constructor(file: DamagedLmdb, index: RecordIndex, survey: Survey, logged?: KvReader) {
+    this.#logged = logged;
     this.#file = file;
     this.#index = index;
-    this.survey = survey;
+    this.#survey = survey;
     const counts = { live: 0, rebuilt: 0, deleted: 0, absent: 0, uncertain: 0 };
     for (const evidence of index.scan("keys", EVERYTHING)) counts[judgeKey(evidence, survey)]++;
     const expected = survey.counters?.history.liveKeys;
@@ -66,20 +69,23 @@ export class SalvagedStore implements KvReader {
     yield* this.#index.scan("keys", EVERYTHING).filter((evidence) => this.#verdict(evidence) === "uncertain");
   }
 
-  /** The newest event of a key that is readable in any page. */
+  /** The newest event of a key that is readable. */
   newestEventOf(key: Uint8Array): EventRecord | undefined {
-    const revision = this.#index.get("keys", key)?.readable;
-    const record = revision && this.#event(revision);
-    if (revision === undefined || record === undefined) return undefined;
-    const { main, sub } = decodeRevKey(revision);
-    return decodeEvent(main, sub, record);
+    const evidence = this.#index.get("keys", key);
+    for (const revision of evidence ? [evidence.newest, evidence.readable] : []) {
+      const record = Buffer.compare(revision, NO_REVISION) === 0 ? undefined : this.#event(revision);
+      if (record === undefined) continue;
+      const { main, sub } = decodeRevKey(revision);
+      return decodeEvent(main, sub, record);
+    }
+    return undefined;
   }
 
   /** The checksum is verified again, because a failing disk may return other bytes the second time. */
   #event(revision: Uint8Array): Uint8Array | undefined {
     const place = this.#index.get("events", revision);
     const raw = place && this.#file.recordAt(place);
-    return raw && verifiedValue("rev", revision, raw.record);
+    return (raw && verifiedValue("rev", revision, raw.record)) ?? this.#logged?.get("rev", revision);
   }
 
   #stateIn(table: "cur" | "idx", evidence: Evidence): Uint8Array | undefined {
@@ -89,7 +95,7 @@ export class SalvagedStore implements KvReader {
   }
 
   #verdict(evidence: Evidence): Verdict {
-    const verdict = judgeKey(evidence, this.survey);
+    const verdict = judgeKey(evidence, this.#survey);
     if (verdict === "rebuilt" && this.#trustsRebuilt) return "live";
     if (verdict !== "rebuilt" && verdict !== "uncertain") return verdict;
     return this.#hasAllKeys ? "absent" : "uncertain";
@@ -98,7 +104,7 @@ export class SalvagedStore implements KvReader {
   /** A lost tombstone changes only the history of a key, which is not saved. */
   #mayLack(table: Table, first: Uint8Array, last: Uint8Array | undefined): boolean {
     if (table === "idx" || (table === "cur" && this.#hasAllKeys)) return false;
-    return this.survey.gaps[table].mayLackAny(first, last);
+    return this.#survey.gaps[table].mayLackAny(first, last);
   }
 
   #refuseIf(isLost: boolean): void {

@@ -29,12 +29,8 @@ export interface Survey {
   readonly newestRevision: number;
 }
 
-export function noGaps(): Survey["gaps"] {
-  return { meta: new Gaps(), rev: new Gaps(), cur: new Gaps(), idx: new Gaps() };
-}
-
 /** The versions whose counters are readable, newest first. */
-export function versionsIn(file: DamagedLmdb): (Version & { readonly counters: Counters })[] {
+function versionsIn(file: DamagedLmdb): (Version & { readonly counters: Counters })[] {
   return file
     .transactions()
     .flatMap((tables) => {
@@ -52,7 +48,9 @@ function readCounters(file: DamagedLmdb, tables: Tables): Counters | undefined {
   return applied && history && { applied: decodeStoreMeta(applied), history: decodeHistoryMeta(history) };
 }
 
-export function hasEvents(file: DamagedLmdb): boolean {
+/** Whether anything shows that the store was ever written. */
+export function isFilled(file: DamagedLmdb): boolean {
+  if (versionsIn(file).length > 0) return true;
   for (let page = 0; page < file.pages; page++) {
     if (file.recordsIn(page).some(({ key, record }) => verifiedValue("rev", key, record))) return true;
   }
@@ -79,7 +77,7 @@ class Surveyor {
   readonly #file: DamagedLmdb;
   readonly #index: RecordIndex;
   readonly #version: Version;
-  readonly #gaps = noGaps();
+  readonly #gaps = { meta: new Gaps(), rev: new Gaps(), cur: new Gaps(), idx: new Gaps() };
   readonly #isRead: Uint8Array;
   readonly #writer = new ByteWriter();
   /** The first revision after this version. */

@@ -18,6 +18,7 @@ import { plural } from "../plural.ts";
 import type { TextSink } from "../text-sink.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 
+const SCRATCH_NAME = "unfinished";
 const PROGRESS_EVERY_MS = 5000;
 
 const files: Readonly<Record<Certainty, { readonly name: string; readonly contents: string }>> = {
@@ -57,17 +58,22 @@ export async function salvageKeys(
 
 /** Returns a new folder for temporary files. */
 async function prepare(target: string): Promise<string> {
-  const scratch = join(target, "unfinished");
+  const scratch = join(target, SCRATCH_NAME);
+  let names: string[];
   try {
     await mkdir(target, { recursive: true });
-    if ((await readdir(target)).every((name) => name === "lost+found")) {
+    names = await readdir(target);
+    if (names.every((name) => name === "lost+found")) {
       await mkdir(scratch, { mode: 0o700 });
       return scratch;
     }
   } catch (error) {
     throw unwritable(target, error);
   }
-  throw new CliError(exitCodes.usage, `the destination ${target} is not empty: name a new folder`);
+  const problem = names.includes(SCRATCH_NAME)
+    ? "has the files of an unfinished salvage: delete them, or name a new folder"
+    : "is not empty: name a new folder";
+  throw new CliError(exitCodes.usage, `the destination ${target} ${problem}`);
 }
 
 function unwritable(target: string, cause: unknown): CliError {

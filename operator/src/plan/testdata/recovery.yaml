@@ -407,7 +407,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and no other disk is left: bring back a lost disk, or restore a backup (docs/guide/backup.md)"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and no other disk is left: bring back a lost disk, restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)"
 ---
 title: "the plan waits while the disk with the longest log fetches its store from another one"
 given:

@@ -242,9 +242,9 @@ given:
   slots: [ { says: lost-store a }, { says: lost-store b }, { says: lost-store c } ]
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2. The folder store/ was lost or damaged on the volume of every voter, so waiting does not help: restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)"
 ---
 title: "a scale-in to three does not remove the only members that have their files"
 given:
