@@ -80,7 +80,12 @@ function readSegments(folder: string, isWanted: Filter): SalvagedLog | undefined
       identity = frame.identity ?? identity;
       last = frame;
       current = frame.isSeal ? number + 1 : number;
-      const place = { begin: end - frame.byteLength, end, checksum: frame.checksum };
+      const place = {
+        begin: end - frame.byteLength,
+        end,
+        checksum: frame.checksum,
+        hasEntries: frame.entries.length > 0,
+      };
       isEndLost = frame.isSeal || file.unreadableTo > end || isCutOff(bytes, salt, place);
     }
   }

@@ -128,6 +128,20 @@ describe("log/", () => {
     },
   );
 
+  it("opens after a clean stop, however little room its last write has left", async () => {
+    for (let bytes = 400; bytes < 2400; bytes += 50) {
+      removeFolder(folder);
+      const options = { logSegmentMaxBytes: 2048 };
+      const { log } = await open(options);
+      const sizes = [...Array<number>(5).fill(3000), 1, bytes];
+      for (const [i, size] of sizes.entries())
+        await log.append({ hardState: undefined, entries: entriesOf(i + 1, i + 1, 1, size) });
+      await directory!.close();
+      expect((await open(options)).log.lastIndex()).toBe(7n);
+      await directory!.close();
+    }
+  });
+
   it("is refused when a sector can't be read, and not cut off before it (B10)", async () => {
     const { log } = await open({ logSegmentMaxBytes: 1024 * 1024 });
     await log.append({ hardState: undefined, entries: entriesOf(121, 200, 2, 700) });

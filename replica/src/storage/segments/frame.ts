@@ -231,17 +231,24 @@ export function wasDurable(segment: Buffer, offset: number, salt: Uint8Array): b
   return false;
 }
 
+/** The last intact frame of a segment that is not sealed. */
+interface LastFrame {
+  readonly begin: number;
+  readonly end: number;
+  readonly checksum: number;
+  readonly hasEntries: boolean;
+}
+
 /**
- * Whether the file has lost its end. `last` is its last intact frame, which is no seal. Only the first frame and the seal
- * can make a file grow. Every other frame leaves room for a seal, so a crash can't cause this (B10).
+ * Whether the file has lost its end, which a crash can't cause (B10). A frame is written only if it leaves room for a seal.
+ * The exceptions are the first frame, and two small ones without entries: the seal, and the frame of a clean stop.
  */
-export function isCutOff(
-  segment: Buffer,
-  salt: Uint8Array,
-  last: { readonly begin: number; readonly end: number; readonly checksum: number },
-): boolean {
+export function isCutOff(segment: Buffer, salt: Uint8Array, last: LastFrame): boolean {
   const rest = segment.subarray(last.end);
-  if (rest.byteLength < sealMaxBytes) return last.begin > 0;
-  const hasNext = rest.subarray(0, saltBytes).equals(salt) && rest.readUInt32LE(16) === last.checksum;
-  return hasNext && rest.readUInt32LE(12) > rest.byteLength;
+  if (last.begin > 0 && last.hasEntries && rest.byteLength < sealMaxBytes) return true;
+  const hasNext =
+    rest.byteLength >= headerBytes &&
+    rest.subarray(0, saltBytes).equals(salt) &&
+    rest.readUInt32LE(16) === last.checksum;
+  return hasNext && rest.readUInt32LE(12) > Math.max(rest.byteLength, sealMaxBytes);
 }

@@ -34,6 +34,8 @@ export class LogReplay {
   /** The beginning and the end of the last frame in its segment. */
   begin = 0;
   end = 0;
+  /** Whether the last frame has entries. */
+  hasEntries = false;
   isSealed = false;
   /** The fault in the last segment that was read. */
   #fault: LogFault | undefined;
@@ -88,6 +90,7 @@ export class LogReplay {
     this.identity = frame.identity ?? this.identity;
     this.baseConfiguration = frame.baseConfiguration ?? this.baseConfiguration;
     this.checksum = frame.checksum;
+    this.hasEntries = frame.entries.length > 0;
     this.isSealed = frame.isSeal;
   }
 
