@@ -314,7 +314,7 @@ function changeLogAt(path: string, text: string, change: (bytes: Buffer, at: num
 }
 
 test("a segment that is cut off is reported", async () => {
-  const path = await written((disk) => disk.write(put("b", "berry")));
+  const path = await written((disk) => disk.write(put("b", "berry".repeat(100))));
   changeLogAt(path, "berry", (bytes, at) => bytes.subarray(0, at));
   expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
 });
