@@ -68,7 +68,7 @@ export class DamagedLmdb {
     const tables = new Map<string, TreeRoot>();
     for (const node of unlessDamaged(() => readNodes(this, { tree, page: tree.root, depth: 1 })) ?? []) {
       const root = unlessDamaged(() => subTreeOf(tree.root, node, true));
-      // If the page of names is outdated, the pages that it refers to may have been used again.
+      // An outdated list of tables may refer to pages that a later transaction has reused.
       if (root !== undefined && transactionOf(this.read(root.root)) <= transactionOf(this.read(tree.root)))
         tables.set(node.key.toString().replace(/\0$/, ""), root);
     }

@@ -40,7 +40,8 @@ const loseNode: Apply<"lose-node"> = (context, fault) => {
   node.becomeUnreachable(operatorNowMs(world), () => {
     for (const link of links) context.cuts.letGo(link);
     if (fault.stops) context.down.letGo(slot);
-    if (member !== undefined) context.losses.endRisk(member);
+    // If the operator has deleted the claim, the member does not come back.
+    if (member !== undefined && place.claim?.deleting === false) context.losses.endRisk(member);
   });
   world.coverage.count("operator.node-lost");
   context.later(fault.forMs, () => {
