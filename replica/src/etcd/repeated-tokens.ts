@@ -15,7 +15,7 @@ interface Attempts {
   lastMs: number;
 }
 
-/** By connection, because clients that log in as one user in the same second get the same token. */
+/** Attempts are counted per connection. Clients share a token if they log in as one user in the same second. */
 const attemptsByConnection = new WeakMap<object, Attempts>();
 
 /** Counts a refusal of the caller's token. Returns "repeated" if the caller keeps sending it instead of logging in. */

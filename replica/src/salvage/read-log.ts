@@ -13,7 +13,7 @@ import {
 } from "../storage/log-state.ts";
 import { unknownFormat } from "../storage/open-raft.ts";
 import { decodeFrame, type FoundFrame, isCutOff } from "../storage/segments/frame.ts";
-import { parseSegmentName } from "../storage/segments/segment-maker.ts";
+import { sortedSegments } from "../storage/segments/open-segments.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import type { StorageIdentity } from "../storage/types.ts";
@@ -57,12 +57,7 @@ export async function readLog(layout: Layout, from?: bigint): Promise<SalvagedLo
 type Filter = (entry: Entry) => boolean;
 
 function readSegments(folder: string, isWanted: Filter): SalvagedLog | undefined {
-  const segments = (existsSync(folder) ? readdirSync(folder) : [])
-    .flatMap((name) => {
-      const parsed = parseSegmentName(name);
-      return parsed ? [{ ...parsed, name }] : [];
-    })
-    .sort((a, b) => a.number - b.number);
+  const segments = sortedSegments(existsSync(folder) ? readdirSync(folder) : []);
   const entries: Entry[] = [];
   let last: FoundFrame | undefined;
   let identity: StorageIdentity | undefined;

@@ -73,7 +73,7 @@ async function sendKeys(
   };
 }
 
-/** Throws if permissions hide the path. */
+/** Unlike `existsSync`, throws if this user may not access the parent folder. */
 function exists(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }

@@ -21,10 +21,10 @@ export class SalvagedStore implements KvReader {
   readonly #index: RecordIndex;
   readonly #logged: KvReader | undefined;
   readonly #trustsRebuilt: boolean;
-  /** Whether as many keys exist for certain as the store has counted. Then no other key exists. */
+  /** Whether the number of confirmed keys equals the store's count. If so, all uncertain keys were deleted. */
   readonly #hasAllKeys: boolean;
 
-  /** @param logged the state after the first entries of the log, whose events replace lost ones */
+  /** @param logged a state that was rebuilt from the log alone. It supplies events that the file has lost */
   constructor(file: DamagedLmdb, index: RecordIndex, survey: Survey, logged?: KvReader) {
     this.#logged = logged;
     this.#file = file;

@@ -72,7 +72,7 @@ export function* surveyStore(file: DamagedLmdb, index: RecordIndex): Generator<v
 }
 
 class Surveyor {
-  /** Whether a record was newer than the counters. If a table refers to it, the counters are in an outdated page. */
+  /** Whether a record is above the store's revision. After `readTables`, this shows that the stored revision is outdated. */
   isAheadOfCounters = false;
   readonly #file: DamagedLmdb;
   readonly #index: RecordIndex;

@@ -62,17 +62,22 @@ export async function openSegments(context: OpenContext): Promise<FoundLog | und
 
 type NamedSegment = Pick<Segment, "number" | "salt"> & { readonly name: string };
 
-/**
- * The newest segments without a gap. Those before a gap are left over: they were removed, and their names were not flushed
- * yet, or they waited to be reused.
- */
-function segmentsIn(names: readonly string[]): Readonly<Record<"kept" | "left", readonly NamedSegment[]>> {
-  const all = names
+/** The segments among these file names, oldest first. */
+export function sortedSegments(names: readonly string[]): NamedSegment[] {
+  return names
     .flatMap((name) => {
       const parsed = parseSegmentName(name);
       return parsed ? [{ ...parsed, name }] : [];
     })
     .sort((a, b) => a.number - b.number);
+}
+
+/**
+ * The newest segments without a gap. Those before a gap are left over: they were removed, and their names were not flushed
+ * yet, or they waited to be reused.
+ */
+function segmentsIn(names: readonly string[]): Readonly<Record<"kept" | "left", readonly NamedSegment[]>> {
+  const all = sortedSegments(names);
   const gap = all.findLastIndex(({ number }, i) => i > 0 && all[i - 1]!.number !== number - 1);
   const first = Math.max(0, gap);
   return { kept: all.slice(first), left: all.slice(0, first) };
