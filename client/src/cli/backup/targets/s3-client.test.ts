@@ -91,3 +91,19 @@ it("refuses an AWS_CA_BUNDLE in base64, and names the encoding", async () => {
   };
   expect(() => openS3Target("s3://bucket", env, {})).toThrow(/^AWS_CA_BUNDLE: .* encoded in base64/);
 });
+
+it.each(["AWS_ACCESS_KEY_ID", "AWS_SESSION_TOKEN"])(
+  "names %s if it is binary, as after plain text in the data of a Secret",
+  async (name) => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const env = {
+      AWS_ENDPOINT_URL_S3: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      AWS_ACCESS_KEY_ID: "key",
+      AWS_SECRET_ACCESS_KEY: "secret",
+      [name]: Buffer.from("ASIAEXAMPLE0", "base64").toString(),
+    };
+    await expect(openS3Target("s3://bucket", env).list()).rejects.toThrow(new RegExp(`${name}.*stringData`));
+  },
+);

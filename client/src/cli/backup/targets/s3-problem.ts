@@ -18,6 +18,10 @@ export function s3Problem(error: unknown): string {
   if (name === "CredentialsProviderError") {
     return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
   }
+  if ((error as NodeJS.ErrnoException).code === "ERR_INVALID_CHAR") {
+    const variable = message.includes("x-amz-security-token") ? "AWS_SESSION_TOKEN" : "AWS_ACCESS_KEY_ID";
+    return `${variable} has an invalid character: copy it again. In the manifest of a Secret, plain text belongs in stringData, not in data`;
+  }
   if (name === "TimeoutError" && message.startsWith("@smithy/")) return silentServer;
   const fault = connectionFault(error);
   if (fault === "untrusted" || fault === "no-issuer")
