@@ -13,15 +13,14 @@ export async function writeBackup(
     afterRevision,
     revision,
     timeMs = revision,
-  }: { clusterId?: string; afterRevision: number; revision: number; timeMs?: number },
+    key,
+  }: { clusterId?: string; afterRevision: number; revision: number; timeMs?: number; key?: Uint8Array },
   times: readonly (readonly [revision: number, timeMs: number])[] = [],
 ): Promise<void> {
   const content = { clusterId, afterRevision, revision };
   const sink = await target.create({ ...content, timeMs });
   const header = { ...content, time: new Date(timeMs).toISOString(), clusterVersion: 3, writtenBy: "test" };
-  const writer = new BackupWriter(header, { compression: "none", key: undefined }, (bytes) =>
-    sink.write(bytes),
-  );
+  const writer = new BackupWriter(header, { compression: "none", key }, (bytes) => sink.write(bytes));
   await writer.begin();
   const notes = times.map(([noted, atMs]) => ({ revision: noted, timeMs: atMs }));
   await writer.section(sectionKinds.times, encodeTimes(notes));

@@ -9,7 +9,7 @@ export interface FollowReport {
   readonly newestTime: string | undefined;
   /** The newest revision in the backups. */
   readonly revision: number | undefined;
-  /** Why the last increment or the last full copy failed or hangs, or which cluster has no backups. */
+  /** Why the last increment or the last full copy failed or hangs, why a restore would fail, or which cluster has no backups. */
   readonly problem: string | undefined;
 }
 
@@ -19,6 +19,8 @@ export class FollowState {
   clusterProblem: string | undefined;
   /** Set while the current attempt makes no progress. */
   stallProblem: string | undefined;
+  /** Set while the newest full copy has another encryption key than the increments. */
+  keyProblem: string | undefined;
   /** Times of the oldest full copies, by cluster. */
   #oldestMs: ReadonlyMap<string, number> = new Map();
   #newest: { readonly clusterId: string; readonly revision: number; readonly timeMs: number } | undefined;
@@ -48,6 +50,7 @@ export class FollowState {
 
   copied(): void {
     this.#copyProblem = undefined;
+    this.keyProblem = undefined;
   }
 
   copyFailed(problem: string): void {
@@ -62,7 +65,8 @@ export class FollowState {
       oldestTime: oldestMs === undefined ? undefined : new Date(oldestMs).toISOString(),
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,
-      problem: this.stallProblem ?? this.#problem ?? this.#copyProblem ?? this.clusterProblem,
+      problem:
+        this.stallProblem ?? this.#problem ?? this.#copyProblem ?? this.keyProblem ?? this.clusterProblem,
     };
   }
 }

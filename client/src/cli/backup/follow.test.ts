@@ -62,6 +62,8 @@ class Source {
 class MemoryTarget implements BackupTarget {
   readonly name = "memory";
   readonly entries: BackupEntry[] = [];
+  /** The keys of encrypted backups, by name. */
+  readonly keys = new Map<string, Uint8Array>();
   lostRevision = 0;
   /** Full copies fail while there are more backups than this. */
   room = Number.POSITIVE_INFINITY;
@@ -97,7 +99,7 @@ class MemoryTarget implements BackupTarget {
     const content = { clusterId, afterRevision, revision, time: "", clusterVersion: 1, writtenBy: "test" };
     const writer = new BackupWriter(
       content,
-      { compression: "none", key: undefined },
+      { compression: "none", key: this.keys.get(name) },
       async (chunk) => void chunks.push(chunk),
     );
     await writer.begin();
@@ -125,6 +127,7 @@ async function follow(
     target = new MemoryTarget(),
     keepMs = undefined as number | undefined,
     checkEveryMs = 3_600_000,
+    key = undefined as Uint8Array | undefined,
     everyMs = 1,
     stallMs = 3_600_000,
   } = {},
@@ -139,7 +142,7 @@ async function follow(
     fullEveryMs,
     stallMs,
     keepMs,
-    key: undefined,
+    key,
     compression: "none",
     serializable: false,
     timeoutMs: 10_000,
@@ -287,6 +290,30 @@ it("a deleted nightly backup is replaced after the next check, and not the next 
   await eventually(() => expect(target.names).toEqual(["0-10"]));
   await target.delete("0-10");
   await eventually(() => expect(target.names).toEqual(["0-10"]));
+});
+
+/** Follows a store, and then adds an encrypted full copy, as a command beside the follower does. */
+async function followBesideEncrypted(key: Uint8Array | undefined) {
+  const followed = await follow(new Source(), 3_600_000, undefined, { checkEveryMs: 1, key });
+  const { target } = followed;
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  target.keys.set("other", Buffer.alloc(32, 2));
+  target.entries.push({ ...target.entries[0]!, name: "other", revision: 11 });
+  return followed;
+}
+
+it("the newest full copy is a problem as long as it has another key than the increments", async () => {
+  const { target, said, state } = await followBesideEncrypted(Buffer.alloc(32, 1));
+  await eventually(() => expect(state.report.problem).toMatch(/^other is encrypted with another key/));
+  expect(said).toEqual([state.report.problem]);
+  await target.delete("other");
+  await eventually(() => expect(state.report.problem).toBeUndefined());
+});
+
+it("a follower without a key warns when an encrypted full copy appears", async () => {
+  const { said, state } = await followBesideEncrypted(undefined);
+  await eventually(() => expect(said).toEqual([expect.stringMatching(/^other is encrypted, but/)]));
+  expect(state.report.problem).toBeUndefined();
 });
 
 it("an interval of a month does not overflow the timer, which would end at once", async () => {

@@ -4,12 +4,13 @@ import type { Client } from "../../client.ts";
 import { LongTimer } from "../../long-timer.ts";
 import type { BackupPart } from "../../read-backup.ts";
 import { messageFrom } from "../exit-codes.ts";
-import { BackupError } from "./backup-error.ts";
+import { BackupError, MissingKeyError, WrongKeyError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
 import { isIntact } from "./is-intact.ts";
+import { openBackup } from "./open-backup.ts";
 import { futureWarning, keptSince, outdated } from "./outdated.ts";
-import { backupsOf, isFurther, newestReached } from "./plan-restore.ts";
+import { backupsOf, isFurther, newestChains } from "./plan-restore.ts";
 import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
@@ -137,12 +138,30 @@ export class Follower {
     if (last === undefined || this.#hasGap || this.#copying !== undefined) return;
     const entries = await this.#target.list();
     this.#options.state.listed(entries);
-    const [reached] = newestReached(backupsOf(entries, last.clusterId), name);
-    if (reached !== undefined && reached.revision >= last.revision) return;
+    const [files] = newestChains(backupsOf(entries, last.clusterId), name);
+    if (files !== undefined && files.at(-1)!.revision >= last.revision) return this.#checkKey(files[0]!);
     this.#hasGap = true;
     this.#options.say(
       `a backup that the restore of revision ${last.revision} needs is gone from ${name}: making a full copy`,
     );
+  }
+
+  /** A restore begins with the newest full copy, which another command may have written, and takes only one key. */
+  async #checkKey(copy: BackupEntry): Promise<void> {
+    const { key, state } = this.#options;
+    try {
+      await (await openBackup(this.#target, copy, key)).close();
+      state.keyProblem = undefined;
+    } catch (error) {
+      if (error instanceof WrongKeyError) {
+        state.keyProblem = `${error.message} than the increments after it, so a restore fails: restart this process with the right key`;
+        this.#sayRarely(state.keyProblem);
+      } else if (error instanceof MissingKeyError) {
+        this.#sayRarely(
+          `${copy.name} is encrypted, but the increments after it are not: restart this process with --encryption-key-file`,
+        );
+      } else throw error;
+    }
   }
 
   async #step(): Promise<void> {

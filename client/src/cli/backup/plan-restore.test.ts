@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { findRevision } from "./find-revision.ts";
 import { neededBy } from "./needed-by.ts";
 import { keptSince, outdated } from "./outdated.ts";
-import { newestReached, planRestore } from "./plan-restore.ts";
+import { newestChains, planRestore } from "./plan-restore.ts";
 import { type BackupEntry, entryFromName, nameOf } from "./targets/backup-name.ts";
 import { FolderTarget } from "./targets/folder-target.ts";
 
@@ -93,7 +93,7 @@ describe("the plan of a restore", () => {
       const entries = [...first.split(" ").map((text) => entry(text)), newest, later];
       expect(planRestore(entries, "/b").files.at(-1)).toBe(newest);
       expect(planRestore(entries, "/b", { revision: 20 }).files.at(-1)).toBe(newest);
-      expect(newestReached(entries, "/b")).toEqual([newest]);
+      expect(newestChains(entries, "/b").map((files) => files.at(-1)!)).toEqual([newest]);
     }
   });
 
@@ -133,8 +133,8 @@ describe("the plan of a restore", () => {
   it("can be continued for each cluster that has a full copy", () => {
     const others = [entry("30", "00000000000000c2"), entry("30-40", "00000000000000c3")];
     const entries = [entry("10"), entry("10-20"), ...others];
-    expect(texts(newestReached(entries, "/b"))).toEqual(["30", "10-20"]);
-    expect(newestReached([], "/b")).toEqual([]);
+    expect(texts(newestChains(entries, "/b").map((files) => files.at(-1)!))).toEqual(["30", "10-20"]);
+    expect(newestChains([], "/b")).toEqual([]);
   });
 
   it("never mixes clusters", () => {

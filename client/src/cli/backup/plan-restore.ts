@@ -49,11 +49,6 @@ export function clustersIn(entries: readonly BackupEntry[]): readonly string[] {
     });
 }
 
-/** The newest backup of each cluster that a restore can reach. The cluster with the newest one comes first. */
-export function newestReached(entries: readonly BackupEntry[], place: string): readonly BackupEntry[] {
-  return newestChains(entries, place).map((files) => files.at(-1)!);
-}
-
 /** For each cluster, the full copy and the increments that lead to its newest state. The newest state comes first. */
 export function newestChains(
   entries: readonly BackupEntry[],

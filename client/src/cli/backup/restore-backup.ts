@@ -7,11 +7,12 @@ import {
 } from "@rstore/proto/backup/restore-stream";
 import { OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
 import type { CliIo } from "../context.ts";
+import { WrongKeyError } from "./backup-error.ts";
 import { openBackup } from "./open-backup.ts";
 import type { RestorePlan } from "./plan-restore.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
-import { withAdvice } from "./with-advice.ts";
+import { withAdvice, withKeyAdvice } from "./with-advice.ts";
 
 /** Parts of a store, in the order in which the replica's program takes them. */
 export type RestorePart =
@@ -34,6 +35,8 @@ export async function* readPlan(
         else if (entry === files.at(-1) && block.kind < OPTIONAL_KINDS_FROM) yield block;
       }
     } catch (cause) {
+      if (cause instanceof WrongKeyError)
+        throw await withKeyAdvice(cause, target, { files, failed: entry }, key);
       throw await withAdvice(cause, target, entry.name);
     }
     reached = entry.revision;

@@ -64,6 +64,22 @@ test.each([0, 10, 100])(
   },
 );
 
+test("a restore says how to go on if the full copy and its increments have different keys", async () => {
+  const { folder, target } = emptyTarget();
+  const [oldKey, newKey, wrongKey] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2), Buffer.alloc(32, 3)];
+  await writeBackup(target, { afterRevision: 0, revision: 10, key: oldKey });
+  await writeBackup(target, { afterRevision: 0, revision: 15, key: newKey });
+  await writeBackup(target, { afterRevision: 10, revision: 20, key: oldKey });
+  const plan = planRestore(await target.list(), folder);
+  const read = async (key: Uint8Array): Promise<void> => {
+    for await (const _part of readPlan(target, plan, key));
+  };
+  const advice = `add --without ${plan.files[0]!.name}`;
+  await expect(read(oldKey)).rejects.toThrow(`the last increment is readable: ${advice}`);
+  await expect(read(newKey)).rejects.toThrow(`give that key, and ${advice}`);
+  await expect(read(wrongKey)).rejects.toThrow(/with another key$/);
+});
+
 test.each([
   ["2026-02-30T10:00:00Z", "Date.parse takes it for 2 March"],
   ["04.05.2026 10:00+02:00", "Date.parse takes it for 5 April"],

@@ -1,5 +1,7 @@
 import { CliError } from "../exit-codes.ts";
 import { BackupError, WrongKeyError } from "./backup-error.ts";
+import { openBackup } from "./open-backup.ts";
+import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
 const ACCESS_ADVICE = "let this user read it, or restore as root";
@@ -13,6 +15,28 @@ export async function withAdvice(cause: unknown, target: BackupTarget, backup: s
     ? `${backup} was deleted during the restore, such as by --keep: run the restore again`
     : `${cause.message}; ${adviceFor(cause, backup)}`;
   return new BackupError(message, { cause });
+}
+
+/**
+ * Adds advice if no single key opens the backups of a plan. That happens when a full copy is taken with a new key while
+ * `--follow` runs with the old one. The increments then also continue an earlier full copy.
+ */
+export async function withKeyAdvice(
+  cause: WrongKeyError,
+  target: BackupTarget,
+  { files, failed }: { readonly files: readonly BackupEntry[]; readonly failed: BackupEntry },
+  key: Uint8Array | undefined,
+): Promise<WrongKeyError> {
+  const copy = files[0]!;
+  const other = await openBackup(target, failed === copy ? files.at(-1)! : copy, key).catch(() => undefined);
+  await other?.close();
+  // An unencrypted backup opens with any key, so it does not show that this key is right.
+  if (other?.header.encryption === undefined) return cause;
+  const message =
+    failed === copy
+      ? `${cause.message}, but the last increment is readable: add --without ${copy.name}`
+      : `${cause.message} than its full copy: give that key, and add --without ${copy.name}`;
+  return new WrongKeyError(message, { cause });
 }
 
 /** A backup that belongs to another user is probably intact, and a restore without it would lose its changes. */
