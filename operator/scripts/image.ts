@@ -79,12 +79,17 @@ function isThere(builder: Builder): boolean {
   );
 }
 
-function run(command: string, ...args: string[]): void {
+function exitCodeOf(command: string, ...args: string[]): number {
   console.log(`$ ${command} ${args.join(" ")}`);
   const { status, error } = spawnSync(command, args, { cwd: root, stdio: "inherit" });
   if (error !== undefined) throw error;
+  return status ?? 1;
+}
+
+function run(command: string, ...args: string[]): void {
+  const code = exitCodeOf(command, ...args);
   // The command has said why it failed.
-  if (status !== 0) process.exit(status ?? 1);
+  if (code !== 0) process.exit(code);
 }
 
 function revision(): string {
@@ -94,7 +99,7 @@ function revision(): string {
 
 function buildImage(builder: Builder, name: string, image: string, lmdb: string): void {
   const { baseImage, platform, pull } = options;
-  run(
+  const code = exitCodeOf(
     builder,
     ...(builder === "buildah" ? ["bud"] : ["build"]),
     ...(pull || builder === "docker" ? [] : ["--pull=never"]),
@@ -104,6 +109,14 @@ function buildImage(builder: Builder, name: string, image: string, lmdb: string)
     ...["--build-arg", `VERSION=${version}`, "--build-arg", `REVISION=${revision()}`],
     ...["--file", `${name}/Dockerfile`, "--tag", image, "."],
   );
+  if (code === 0) return;
+  // Without an emulator, a builder may report no more than "exit status 1".
+  const ownCpu = cpuOfBuilder(builder);
+  if (cpuOfImages(builder) !== (cpuNames[ownCpu] ?? ownCpu))
+    console.error(
+      `The image is for another processor. If the first RUN step failed, ${builder} may lack an emulator: on Linux, install qemu-user-static.`,
+    );
+  process.exit(code);
 }
 
 function writeArchive(builder: Builder, image: string, file: string): void {

@@ -24,6 +24,17 @@ function platformOf(file: string): string {
   return processors[header.readUInt16LE(18)] ?? "unknown";
 }
 
+/** A PATH with a stand-in for Docker on the processor `engine`. */
+function pathWithDocker(engine: string, buildExitCode = 0): string {
+  const script = (name: string, text: string) =>
+    writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+  script("docker", `case $1 in version) echo ${engine} ;; build) exit ${buildExitCode} ;; esac`);
+  // A build would replace programs that other tests run.
+  script("npm", `[ "$1" = run ] || PATH="\${PATH#*:}" exec npm "$@"`);
+  mkdirSync(join(repositoryRoot, "replica/dist"), { recursive: true });
+  return folder + delimiter + process.env.PATH;
+}
+
 describe("lmdb's native module", () => {
   it("is found for a build on macOS", () => {
     copyLmdbModule({ os: "darwin", cpu: "arm64" }, join(folder, "lmdb.node"));
@@ -61,13 +72,7 @@ describe("lmdb's native module", () => {
       platform: "linux/arm64",
     },
   ])("is that of $platform in an image: Docker on $engine, default $preferred, flags $flags", (given) => {
-    const script = (name: string, text: string) =>
-      writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-    script("docker", `[ "$1" != version ] || echo ${given.engine}`);
-    // A build would replace programs that other tests run.
-    script("npm", `[ "$1" = run ] || PATH="\${PATH#*:}" exec npm "$@"`);
-    mkdirSync(join(repositoryRoot, "replica/dist"), { recursive: true });
-    const PATH = folder + delimiter + process.env.PATH;
+    const PATH = pathWithDocker(given.engine);
     const output = execFileSync(process.execPath, ["operator/scripts/image.ts", ...given.flags], {
       cwd: repositoryRoot,
       env: { ...process.env, PATH, DOCKER_DEFAULT_PLATFORM: given.preferred },
@@ -79,6 +84,19 @@ describe("lmdb's native module", () => {
     expect(platformOf(native)).toBe(given.platform);
     expect(output).toContain(["$ docker build", ...given.flags, "--build-arg"].join(" "));
   });
+});
+
+it("a failed build of an image names the emulator only if the builder has another processor", () => {
+  const own = process.arch === "x64" ? "amd64" : "arm64";
+  onTestFinished(() => rmSync(join(repositoryRoot, `replica/dist/lmdb-linux-${process.arch}.node`)));
+  const buildOn = (engine: string) =>
+    spawnSync(process.execPath, ["operator/scripts/image.ts", "--platform", `linux/${own}`], {
+      cwd: repositoryRoot,
+      env: { ...process.env, PATH: pathWithDocker(engine, 3) },
+      encoding: "utf8",
+    });
+  expect(buildOn(own)).toMatchObject({ status: 3, stderr: expect.not.stringContaining("qemu") });
+  expect(buildOn("s390x")).toMatchObject({ status: 3, stderr: expect.stringContaining("qemu-user-static") });
 });
 
 const notLinux = process.platform !== "linux" && "they need Linux";
