@@ -181,6 +181,12 @@ describe("the rendered chart", () => {
     expect(await notes("my.Registry:5000/team/a")).not.toContain("WARNING");
   });
 
+  it("warns that existing stores outside watchNamespaces keep their last status", async () => {
+    const flags = ["--dry-run=client", "--kubeconfig=/dev/null", "--set=watchNamespaces={one}"];
+    const output = await helm("install", "rstore", chartFolder, ...flags);
+    expect(output.split("NOTES:")[1]).toContain("keeps its last STATUS, even Healthy");
+  });
+
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {
     const contextsWith = async (values: object) => {
       const objects = await render("one", values);
@@ -195,7 +201,7 @@ describe("the rendered chart", () => {
     expect(await contextsWith({ runAs: "Platform" })).toEqual([others, others]);
   });
 
-  it("spreads several operators over nodes if possible", async () => {
+  it("spreads several operators over nodes if possible, also after a roll-out", async () => {
     const { template } = named(await render("one", { replicas: 2 }), "Deployment", "rstore").spec!;
     const matchLabels = {
       "app.kubernetes.io/name": "rstore-operator",
@@ -207,6 +213,7 @@ describe("the rendered chart", () => {
         topologyKey: "kubernetes.io/hostname",
         whenUnsatisfiable: "ScheduleAnyway",
         labelSelector: { matchLabels },
+        matchLabelKeys: ["pod-template-hash"],
       },
     ]);
     expect(template!.metadata.labels).toMatchObject(matchLabels);

@@ -6,6 +6,7 @@ import {
   isAccepted,
   lintsClean,
   refusesValues,
+  stopsOperatorWithoutElection,
   worksAsDependency,
   wrongValues,
 } from "./scenarios/chart.ts";
@@ -66,6 +67,9 @@ describe("the chart", options, () => {
   it("renders a difference for each of its values", everyValueCounts);
 
   it("is accepted by the API server, with default and other values", () => isAccepted(world));
+
+  it("stops an operator without leader election before it starts one with it (E17)", () =>
+    stopsOperatorWithoutElection(world));
 
   it.each(wrongValues)("refuses %s, with a reason", (_what, values, message) =>
     refusesValues(values, message),

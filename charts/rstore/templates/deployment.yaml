@@ -1,5 +1,11 @@
 {{- /* Several operators always need the election. The schema refuses false for them, but not null. */ -}}
 {{- $elects := or .Values.leaderElection.enabled (gt (int .Values.replicas) 1) -}}
+{{- /* An installed operator without the election ignores the lease, so it must end before the next one starts. */ -}}
+{{- $mayOverlap := $elects -}}
+{{- $installed := lookup "apps/v1" "Deployment" .Release.Namespace (include "rstore.fullname" .) -}}
+{{- range dig "spec" "template" "spec" "containers" list $installed -}}
+{{- if has "--no-leader-elect" .args }}{{ $mayOverlap = false }}{{ end -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -8,7 +14,7 @@ metadata:
   labels: {{- include "rstore.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
-  {{- if $elects }}
+  {{- if $mayOverlap }}
   # The lease keeps two from acting at once; the next one is there before the last one goes.
   strategy:
     rollingUpdate:
@@ -110,6 +116,8 @@ spec:
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       {{- $own := dict "labelSelector" (dict "matchLabels" (include "rstore.selectorLabels" $ | fromYaml)) }}
+      {{- /* If the old pods counted, a roll-out could put all new ones on one node. */}}
+      {{- $own = set $own "matchLabelKeys" (list "pod-template-hash") }}
       topologySpreadConstraints:
         {{- range . }}
         {{- $constraint := . }}

@@ -144,6 +144,21 @@ export async function isAccepted(world: World): Promise<void> {
   }
 }
 
+/** A rolling update would start the next operator beside one that ignores the lease (E17). */
+export async function stopsOperatorWithoutElection({ kubectl, server }: World): Promise<void> {
+  const namespace = "chart-election";
+  await kubectl.apply(restrictedNamespace(namespace));
+  const upgradeFrom = async (leaderElection: object): Promise<string> => {
+    const values = { replicas: 0, leaderElection };
+    await kubectl.applyText(await renderChart({ ...release, namespace, values }, "deployment.yaml"));
+    const cluster = [`--kubeconfig=${server.kubeconfig}`, `--namespace=${namespace}`];
+    const flags = ["--dry-run=server", "--take-ownership", "--show-only=templates/deployment.yaml"];
+    return helm("template", release.name, chartFolder, ...cluster, ...flags);
+  };
+  expect(await upgradeFrom({ enabled: false })).toContain("type: Recreate");
+  expect(await upgradeFrom({ enabled: true })).toContain("maxUnavailable: 0");
+}
+
 export async function refusesValues(values: object, message: RegExp): Promise<void> {
   await expect(renderChart({ ...release, values })).rejects.toThrow(message);
 }
