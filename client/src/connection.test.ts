@@ -98,7 +98,11 @@ test("only one connection to a silent replica stays open after the timeout for c
   ends.push(() => server.close());
   const url = `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
   const connection = new Connection(url, { connectTimeoutMs: 200 });
-  for (let i = 0; i < 3; i++) await expect(connection.open()).rejects.toThrow("no connection within 200 ms");
+  const late = {
+    message: expect.stringContaining("no connection within 200 ms"),
+    facts: { subject: "connection" },
+  };
+  for (let i = 0; i < 3; i++) await expect(connection.open()).rejects.toMatchObject(late);
   await expect.poll(() => closed.length).toBe(2);
   await connection.close();
   await expect.poll(() => closed.length).toBe(3);

@@ -1,5 +1,4 @@
 import { AttemptError } from "./attempt-error.ts";
-import { lateConnectionText } from "./error-texts.ts";
 import { type ConnectionOptions, defaultConnectionOptions, Session } from "./session.ts";
 import type { Connect, LastRequest, ReplicaConnection, StreamedAnswer, StreamOptions } from "./transport.ts";
 
@@ -130,7 +129,7 @@ export class Connection implements ReplicaConnection {
       return;
     }
     this.#session = late;
-    newer?.destroy(lateConnectionText(this.#options.connectTimeoutMs));
+    newer?.stopConnecting();
   }
 }
 

@@ -37,16 +37,3 @@ export function withWholeTime(error: RstoreError, text: string): RstoreError {
   const { reason, outcome, facts, cause } = error;
   return new RstoreError(reason, message, { outcome, facts, cause });
 }
-
-const lateConnection = "no connection within";
-
-export function lateConnectionText(timeoutMs: number): string {
-  return `${lateConnection} ${timeoutMs} ms`;
-}
-
-/** Whether a replica has neither answered nor refused. The timeout of the call or that of its connection may come first. */
-export function isSilence(error: RstoreError | undefined): boolean {
-  return (
-    error !== undefined && (error.reason === "deadline-exceeded" || error.message.includes(lateConnection))
-  );
-}

@@ -15,7 +15,8 @@ export interface ErrorFacts {
   readonly leaderPeerUrl?: string;
   /**
    * The name of the limit or of the invalid field. deadline-exceeded: `connection` or `login` if the call still waited
-   * for one, and `lag` if its member has not caught up. `peer-port` if the connection to a peer port has failed.
+   * for one, and `lag` if its member has not caught up. unavailable: `connection` if none opened within `connectTimeoutMs`.
+   * `peer-port` if the connection to a peer port has failed.
    */
   readonly subject?: string;
   readonly limit?: bigint;
@@ -58,6 +59,11 @@ export const replacedSubject = "replaced";
 /** Whether the call failed because a connection was not made, was refused or broke. */
 export function isConnectionError({ reason, facts }: RstoreError): boolean {
   return reason === "unavailable" || facts.subject === connectionSubject;
+}
+
+/** Whether a replica has neither answered nor refused. The timeout of the call or that of its connection may come first. */
+export function isSilence(error: RstoreError | undefined): boolean {
+  return error?.reason === "deadline-exceeded" || error?.facts.subject === connectionSubject;
 }
 
 export function isLateLogin({ reason, facts }: RstoreError): boolean {

@@ -6,7 +6,8 @@ import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { connectSocket } from "./connect-socket.ts";
-import { lateConnectionText, noAnswerText } from "./error-texts.ts";
+import { noAnswerText } from "./error-texts.ts";
+import { connectionSubject } from "./errors.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { PacedChunks } from "./paced-chunks.ts";
 import { nextRequestId } from "./request-id.ts";
@@ -90,11 +91,10 @@ export class Session implements Channel {
     // Callers that wait for the connection keep the process running. A slower connection in the background does not.
     this.#socket.unref();
     let timer = setTimeout(() => {
-      const failure = lateConnectionText(options.connectTimeoutMs);
-      if (!events.onLate()) return this.destroy(failure);
+      if (!events.onLate()) return this.stopConnecting();
       this.#isLate = true;
-      this.#opening.reject(notConnected(url, failure));
-      timer = setTimeout(() => this.destroy(failure), lateOpenMaxMs).unref();
+      this.#opening.reject(lateConnection(url, options.connectTimeoutMs));
+      timer = setTimeout(() => this.stopConnecting(), lateOpenMaxMs).unref();
     }, options.connectTimeoutMs).unref();
     this.#connection = new ClientConnection(this.#socket, {
       fields: {
@@ -276,6 +276,12 @@ export class Session implements Channel {
     if (this.#doubted) this.destroy(failure);
   }
 
+  /** Closes a connection that has not opened in time. */
+  stopConnecting(): void {
+    this.#opening.reject(lateConnection(this.#url, this.#options.connectTimeoutMs));
+    this.#connection.close();
+  }
+
   destroy(failure: string): void {
     this.#failure = failure;
     this.#connection.close();
@@ -383,6 +389,12 @@ export class Session implements Channel {
 function notConnected(url: string, failure: string, cause?: unknown): AttemptError {
   const message = `can't connect to ${url}: ${failure}`;
   return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true, cause });
+}
+
+function lateConnection(url: string, timeoutMs: number): AttemptError {
+  const message = `can't connect to ${url}: no connection within ${timeoutMs} ms`;
+  const facts = { subject: connectionSubject };
+  return new AttemptError("unavailable", message, { applied: "no", endpointFailed: true, facts });
 }
 
 function timeout(url: string, hasPart: boolean): AttemptError {

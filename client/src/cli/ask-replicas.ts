@@ -1,7 +1,7 @@
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
-import { isSilence, timeoutText, withWholeTime } from "../error-texts.ts";
-import { isLateLogin, RstoreError } from "../errors.ts";
+import { timeoutText, withWholeTime } from "../error-texts.ts";
+import { isLateLogin, isSilence, RstoreError } from "../errors.ts";
 import type { MemberList, ReplicaStatus } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";

@@ -78,12 +78,17 @@ it("a cluster version that a setting holds back is not blamed on old replicas", 
 });
 
 it.each([
-  ["no connection within 2000 ms", true],
-  ["no connection to http://a:4001 in time", true],
-  ["connect ECONNREFUSED 127.0.0.1:4001", false],
-])("only a silent replica may be far away, and need a longer timeout: %s", (message, isSilent) => {
-  expect(adviceFrom(new RstoreError("unavailable", message))?.includes("raise --timeout")).toBe(isSilent);
-});
+  ["unavailable", { subject: "connection" }, true],
+  ["deadline-exceeded", { subject: "connection" }, true],
+  ["unavailable", {}, false],
+] as const)(
+  "only a silent replica may be far away, and need a longer timeout: %s %j",
+  (reason, facts, isSilent) => {
+    expect(adviceFrom(new RstoreError(reason, "any text", { facts }))?.includes("raise --timeout")).toBe(
+      isSilent,
+    );
+  },
+);
 
 it("a connection that is not made in time is not reported as a missing majority", () => {
   const late = new RstoreError("deadline-exceeded", "no connection", { facts: { subject: "connection" } });

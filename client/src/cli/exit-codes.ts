@@ -1,6 +1,6 @@
 import { type ConnectionFault, connectionFault } from "@rstore/proto/words/connection-failure";
 import { idText } from "../bytes.ts";
-import { isConnectionError, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
+import { isConnectionError, isSilence, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
 
 /** The exit codes of `rstore`, documented in docs/reference/cli.md. */
 export const exitCodes = {
@@ -86,11 +86,11 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
   "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
 };
 
-function noReplicaAdvice({ message }: RstoreError): string {
-  if (/can't connect.*(ECONNRESET|EPIPE|disconnected before secure TLS)/.test(message)) {
+function noReplicaAdvice(error: RstoreError): string {
+  if (/can't connect.*(ECONNRESET|EPIPE|disconnected before secure TLS)/.test(error.message)) {
     return "the connection is closed at once: the replica may be at its --connections-max, which its log shows, or a proxy there reaches no replica.";
   }
-  const ifFar = /no connection (within|to)/.test(message) ? " If it is far away, raise --timeout." : "";
+  const ifFar = isSilence(error) ? " If it is far away, raise --timeout." : "";
   return `is a replica running there? Name another with --endpoints, or start a cluster with \`rstore local up\`.${ifFar}`;
 }
 
