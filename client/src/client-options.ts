@@ -108,7 +108,7 @@ export function checkTls({ endpoints, tls }: ClientOptions): void {
   // A client with a plain endpoint can work without these options.
   if (!tls || endpointUrls(endpoints).some((url) => url.startsWith("http:"))) return;
   for (const name of ["ca", "cert", "key"] as const) {
-    if (name === "ca" && "rejectUnauthorized" in tls && tls.rejectUnauthorized === false) continue;
+    if (name === "ca" && (tls as { rejectUnauthorized?: boolean }).rejectUnauthorized === false) continue;
     const value = tls[name];
     const text = ArrayBuffer.isView(value) ? textFrom(value) : value;
     if (typeof text !== "string" || text === "" || pemBegin.test(text)) continue;

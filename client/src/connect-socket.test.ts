@@ -1,4 +1,4 @@
-import { X509Certificate } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import dns from "node:dns";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -106,6 +106,38 @@ describe("a client over TLS", () => {
       expect(() => clientOf(["https://127.0.0.1:1"], { tls })).toThrow(`tls.${name} must be the contents`);
       expect(() => clientOf(["http://127.0.0.1:1"], { tls })).not.toThrow();
     }
+  });
+
+  test("reports options that Node.js refuses as invalid, and the write as not applied", async () => {
+    const server = await authority.issue("server");
+    const url = await tlsReplica(server, authority.cert);
+    const { cert, key: plain } = await authority.issue("client", { hosts: [] });
+    const passphrase = "secret";
+    const key = createPrivateKey(plain).export({
+      type: "pkcs8",
+      format: "pem",
+      cipher: "aes-256-cbc",
+      passphrase,
+    });
+    const put = (tls: object) => clientOf([url], { tls, exactlyOnce: false }).put("a", "1");
+    for (const [tls, text] of [
+      [{ cert, key }, "tls.passphrase"],
+      [{ cert, key: server.key }, "does not belong to the certificate"],
+      [{ cert: plain, key: cert }, "tls.cert has no certificate"],
+      [{ ca: Promise.resolve(authority.cert) }, "Promise"],
+    ] as const) {
+      const message = expect.stringContaining(text);
+      expect(await failure(put(tls))).toMatchObject({
+        reason: "invalid-argument",
+        outcome: "not-applied",
+        message,
+      });
+    }
+    expect(await put({ ca: authority.cert, cert, key, passphrase })).toMatchObject({ revision: 2n });
+  });
+
+  test("takes `tls: true` for the default options, as in 0.1.0", () => {
+    expect(() => clientOf(["https://127.0.0.1:1"], { tls: true as never })).not.toThrow();
   });
 
   test("does not check an authority that is unused, as in 0.1.0", () => {

@@ -2,6 +2,8 @@ import * as net from "node:net";
 import * as tls from "node:tls";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
+import { connectionFailure } from "@rstore/proto/words/connection-failure";
+import { AttemptError } from "./attempt-error.ts";
 import type { TlsOptions } from "./types.ts";
 
 /** Opens a socket to the origin of a URL. The socket may still be connecting when it is returned. */
@@ -12,7 +14,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const place = { host, port: Number(port || (isPlain ? 80 : 443)), lookup: sharedLookup };
   const socket = isPlain
     ? net.connect(place)
-    : tls.connect({
+    : connectTls({
         servername: serverNameOf(host),
         // Node.js accepts any Uint8Array, but its types allow only Buffers.
         ...(options as tls.ConnectionOptions),
@@ -20,4 +22,21 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
         ALPNProtocols: ["h2"],
       });
   return socket.setNoDelay();
+}
+
+/** Node.js throws for options that it can't use, before it connects. */
+function connectTls(options: tls.ConnectionOptions): tls.TLSSocket {
+  try {
+    return tls.connect(options);
+  } catch (cause) {
+    const message = `the options for TLS can't be used: ${optionsProblem(cause as Error)}; nothing was sent`;
+    throw new AttemptError("invalid-argument", message, { applied: "no", facts: { subject: "tls" }, cause });
+  }
+}
+
+function optionsProblem(error: Error): string {
+  if (/bad decrypt/.test(error.message))
+    return "tls.key is encrypted, and tls.passphrase is missing or wrong";
+  if (/no start line/.test(error.message)) return "tls.cert has no certificate";
+  return connectionFailure(error);
 }

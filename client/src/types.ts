@@ -16,6 +16,9 @@ export interface TlsOptions {
   readonly ca?: string | Uint8Array;
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
+  /** The password of an encrypted `key`. */
+  readonly passphrase?: string;
+  /** The host name in the certificates of the replicas, if the endpoints have another one. No IP address. */
   readonly servername?: string;
 }
 
