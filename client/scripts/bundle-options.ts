@@ -49,11 +49,10 @@ export const clientOptions = {
 
 /** The client library for browsers: one file that a page can load without a bundler. */
 export const browserOptions = {
+  ...clientOptions,
   entryPoints: { browser: "client/src/browser.ts" },
   platform: "browser",
   target: "es2022",
-  define: { ...clientOptions.define, "AbortSignal.any": "anySignal" },
-  inject: [...clientOptions.inject, "client/scripts/any-signal.ts"],
   splitting: false,
   banner: {},
   plugins: [],

@@ -142,3 +142,11 @@ test("the signal of a finished request is aborted, so that a substitute for Abor
   await client.range({ prefix: "a/" });
   expect(fetch.mock.calls[0]![1]?.signal?.aborted).toBe(true);
 });
+
+test("a polyfill of fetch without streams is named as the cause, and no write is sent", async () => {
+  const fetch = () => Object.defineProperty(responseOf(new Uint8Array(0)), "body", { value: undefined });
+  const message = expect.stringContaining("can't stream responses");
+  const client = clientWith(fetch);
+  const put = () => client.put("a", "1", { timeoutMs: 200 }).catch((error) => error);
+  await expect.poll(put).toMatchObject({ message, outcome: "not-applied" });
+});

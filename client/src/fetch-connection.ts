@@ -2,6 +2,7 @@ import { bodyLengthHeader } from "@rstore/proto/words/body-length";
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { messageOf } from "@rstore/proto/words/is-error";
 import { Answer, settle } from "./answer.ts";
+import { anySignal } from "./any-signal.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { noAnswerText } from "./error-texts.ts";
@@ -56,7 +57,7 @@ class FetchConnection implements ReplicaConnection, Channel {
     };
     this.inflight++;
     try {
-      const signal = AbortSignal.any([timeout.signal, this.#closing.signal]);
+      const signal = anySignal([timeout.signal, this.#closing.signal]);
       const response = await this.#fetch(path, { body, headers, type: unaryType, signal });
       const answer = new Answer(responseMaxBytes);
       answer.status = response.status;
@@ -81,7 +82,7 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    const signal = AbortSignal.any([options.signal, this.#closing.signal, pageHidden(options.signal)]);
+    const signal = anySignal([options.signal, this.#closing.signal, pageHidden(options.signal)]);
     const { requestId, authorization, canFailOver } = options;
     const headers = {
       "x-request-id": requestId,
@@ -196,6 +197,7 @@ function pageHidden(ended: AbortSignal): AbortSignal {
 
 async function* chunksOf({ body }: Response): AsyncGenerator<Uint8Array, void, undefined> {
   if (body === null) return;
+  if (body?.getReader === undefined) throw withoutStreams();
   const reader = body.getReader();
   try {
     for (;;) {
@@ -218,6 +220,13 @@ function isCutShort({ headers }: Response, bodyBytes: number): boolean {
   if (bodyBytes === 0) return declared !== "0";
   // Over HTTP/2 the length is not checked. A page gets a compressed body unpacked, so its length can't be compared.
   return !headers.has("content-encoding") && bodyBytes < Number(declared);
+}
+
+function withoutStreams(): AttemptError {
+  const message =
+    "this fetch can't stream responses: the client needs a standard fetch, not a polyfill such as whatwg-fetch";
+  // After a final error in opening its session, a write would be sent without one, and have an unknown outcome.
+  return new AttemptError("unavailable", message, { applied: "maybe", endpointFailed: true });
 }
 
 function cutOff(url: string): AttemptError {

@@ -1,3 +1,4 @@
+import { anySignal } from "./any-signal.ts";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
@@ -43,7 +44,8 @@ export async function* resume<T>(
   run: (attempt: StreamAttempt) => AsyncGenerator<T, void, undefined>,
 ): AsyncGenerator<T, void, undefined> {
   const { endpoints, closed } = calls;
-  const given = signal === undefined ? closed : AbortSignal.any([signal, closed]);
+  const ended = new AbortController();
+  const given = signal === undefined ? closed : anySignal([signal, closed, ended.signal]);
   let failures = 0;
   // Identifies this stream among those of the client.
   const stream = {};
@@ -71,7 +73,7 @@ export async function* resume<T>(
           accepted();
           calls.outages?.served(stream);
         };
-        yield* run({ endpoint, signal: AbortSignal.any([given, left.signal]), canFailOver, heard, accepted });
+        yield* run({ endpoint, signal: anySignal([given, left.signal]), canFailOver, heard, accepted });
         return;
       } catch (thrown) {
         if (given.aborted) throw canceled(given);
@@ -97,6 +99,7 @@ export async function* resume<T>(
       await pause(backoffMs(Math.min(failures, attemptsUsualMax), Math.random()), given);
     }
   } finally {
+    ended.abort();
     calls.outages?.forget(stream);
   }
 }

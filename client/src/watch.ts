@@ -7,6 +7,7 @@ import {
   type WatchTarget,
   type Event as WireEvent,
 } from "@rstore/proto/rstore/v1/watch";
+import { anySignal } from "./any-signal.ts";
 import { AttemptError, attemptErrorFromAnswer } from "./attempt-error.ts";
 import { keyAfter } from "./bytes.ts";
 import { flagField, invalidField, revisionField } from "./call-fields.ts";
@@ -160,14 +161,17 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async *#run(): Groups {
     const { current, signal: given } = this.#options;
     const stopped = this.#stopping.signal;
+    const ended = new AbortController();
     try {
-      const signal = given === undefined ? stopped : AbortSignal.any([given, stopped]);
+      const signal = given === undefined ? stopped : anySignal([given, stopped, ended.signal]);
       const stream = { signal, waitsForPlace: this.waitsForPlace };
       if (current === true) yield* this.#state(stream);
       yield* resume(this.#calls, stream, (attempt) => this.#follow(attempt));
     } catch (error) {
       this.#started.reject(error);
       throw error;
+    } finally {
+      ended.abort();
     }
   }
 

@@ -1,4 +1,4 @@
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { lead, leaders, PrefixCache, Queue, type Turn, textFrom, withLock } from "@rstore/client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { useCluster } from "../cluster/use-cluster.ts";
@@ -15,6 +15,47 @@ describe("recipes with a real replica", () => {
       await Promise.all([once(signal, "abort"), change()]);
       return signal.reason.message;
     };
+
+  /** Like the signal of the package abort-controller, this is no instance of AbortSignal and has no reason. */
+  const foreignSignal = () => Object.assign(new EventTarget(), { aborted: false }) as AbortSignal;
+
+  it("the signal of a polyfill ends watches, caches and waits", async () => {
+    const client = cluster().client();
+    const signal = foreignSignal();
+    await withLock(client, "foreign/lock", async () => {
+      const cache = await PrefixCache.open(client.prefix("foreign/"), { signal });
+      const names = leaders(client, "foreign/election", { signal });
+      await names.next();
+      const waits = [
+        cache.reached(1_000_000n),
+        names.next(),
+        client.watch({ key: "foreign/key" }, { signal })[Symbol.asyncIterator]().next(),
+        withLock(client, "foreign/lock", () => {}, { signal }),
+        new Queue(client, "foreign/queue").take(() => {}, { signal }),
+      ].map((wait) => wait.catch((error) => error.reason));
+      await expect.poll(() => cache.size).toBe(2);
+      Object.assign(signal, { aborted: true }).dispatchEvent(new Event("abort"));
+      expect(await Promise.all(waits)).toEqual(waits.map(() => "canceled"));
+    });
+  });
+
+  it("finished and failed work leaves no listener on a signal that is never aborted", async () => {
+    const client = cluster().client();
+    const signal = foreignSignal();
+    const queue = new Queue(client, "lasting/queue");
+    await queue.push("job");
+    for await (const _ of client.scan({ prefix: "lasting/", signal }));
+    await queue.take(() => {}, { signal });
+    await withLock(client, "lasting/lock", () => {}, { signal });
+    client.close();
+    const failing = [
+      client.watch({ key: "lasting/key" }, { signal }).started(),
+      PrefixCache.open(client, { signal }),
+      leaders(client, "lasting/election", { signal }).next(),
+    ];
+    await Promise.all(failing.map((call) => expect(call).rejects.toMatchObject({ reason: "closed" })));
+    expect(getEventListeners(signal, "abort")).toEqual([]);
+  });
 
   it("a lock informs its holder when another client deletes its key", async () => {
     const client = cluster().client();

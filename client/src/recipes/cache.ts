@@ -1,3 +1,4 @@
+import { anySignal } from "../any-signal.ts";
 import { bytesFrom, mapKeyFrom } from "../bytes.ts";
 import { revisionField, storeField, taskField } from "../call-fields.ts";
 import { asyncDispose, dispose } from "../disposal.ts";
@@ -45,6 +46,7 @@ export class PrefixCache {
     const cache = new PrefixCache(store, options);
     cache.#run().catch((error: unknown) => {
       cache.#failure = error;
+      cache.close();
       cache.#wake();
     });
     await cache.reached(1n);
@@ -113,7 +115,7 @@ export class PrefixCache {
 
   async #run(): Promise<never> {
     const { signal = this.#closing.signal } = this.#options;
-    const either = AbortSignal.any([signal, this.#closing.signal]);
+    const either = anySignal([signal, this.#closing.signal]);
     for (;;) {
       try {
         await this.#follow(either);

@@ -1,3 +1,4 @@
+import { anySignal } from "../any-signal.ts";
 import { textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -81,9 +82,11 @@ async function* followLeaders(
   storeField(store);
   nameField(name);
   checkNames(options, "the options of leaders");
-  const signal = options.signal === undefined ? stopped : AbortSignal.any([options.signal, stopped]);
-  const cache = await PrefixCache.open(store.prefix(linePrefix(name)), { signal });
+  const ended = new AbortController();
+  const signal = options.signal === undefined ? stopped : anySignal([options.signal, stopped, ended.signal]);
+  let cache: PrefixCache | undefined;
   try {
+    cache = await PrefixCache.open(store.prefix(linePrefix(name)), { signal });
     let told: string | undefined;
     for (;;) {
       const updated = cache.nextUpdate();
@@ -100,6 +103,7 @@ async function* followLeaders(
       await updated;
     }
   } finally {
-    cache.close();
+    cache?.close();
+    ended.abort();
   }
 }

@@ -1,3 +1,4 @@
+import { anySignal } from "../any-signal.ts";
 import { textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { timeoutField } from "../call-options.ts";
@@ -140,7 +141,7 @@ export async function takeTurn<T>(
     timer.clear();
     return task(turn);
   };
-  const either = signal === undefined ? late.signal : AbortSignal.any([late.signal, signal]);
+  const either = signal === undefined ? late.signal : anySignal([late.signal, signal]);
   const attempt = () => waitAndRun(store, place, run, { ...options, signal: either, beforeWait, wait });
   try {
     // A waiting client retries during an outage, because the holder may be gone when the store is back.
@@ -154,6 +155,8 @@ export async function takeTurn<T>(
     throw new RstoreError(reason, message, { outcome, facts, cause: error });
   } finally {
     timer.clear();
+    // Releases the caller's signal.
+    late.abort();
   }
 }
 
@@ -176,7 +179,7 @@ async function waitAndRun<T>(
       ...(ttlMs !== undefined && { ttlMs }),
       ...(signal !== undefined && { signal }),
     });
-    const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
+    const either = signal === undefined ? lease.signal : anySignal([lease.signal, signal]);
     const key = `${linePrefix(name)}${lease.id.toString(16).padStart(16, "0")}`;
     let isTurn = false;
     try {

@@ -1,3 +1,4 @@
+import { anySignal } from "../any-signal.ts";
 import { idText, textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { refuseOptions } from "../call-options.ts";
@@ -132,7 +133,7 @@ export class Queue {
       ...(signal !== undefined && { signal }),
     });
     try {
-      const either = signal === undefined ? lease.signal : AbortSignal.any([lease.signal, signal]);
+      const either = signal === undefined ? lease.signal : anySignal([lease.signal, signal]);
       const { id, value, token } = await this.#claim(lease, wait, either).catch((error: unknown) => {
         // The loss of the lease cancels the call in progress. The caller has not canceled anything.
         throw lease.signal.aborted && signal?.aborted !== true ? lease.signal.reason : error;
