@@ -189,10 +189,10 @@ describe("examples/chat", () => {
       expect(lee.problems).toEqual([]);
     });
 
-    it("works without crypto.randomUUID, which a page from another machine has only with HTTPS", async () => {
+    it("works on a phone without crypto.randomUUID, which needs HTTPS, and without AbortSignal.any", async () => {
       const { url } = await ChatServer.start(cluster());
       const pam = await ChatPage.open(browsers[0]!, url);
-      await pam.page.addInitScript("delete Crypto.prototype.randomUUID");
+      await pam.page.addInitScript("delete Crypto.prototype.randomUUID; delete AbortSignal.any");
       await pam.page.reload();
       expect(pam.problems).toEqual([]);
       await pam.signUp("pam");
@@ -200,6 +200,8 @@ describe("examples/chat", () => {
       await Promise.all([pam.writeTo("rex"), rex.writeTo("pam")]);
       await pam.send("Hello");
       await expect.poll(() => rex.texts()).toEqual(["Hello"]);
+      await rex.send("Hi");
+      await expect.poll(() => pam.texts()).toEqual(["Hello", "Hi"]);
     });
 
     it("returns to the address of the page if the addresses of the servers are out of reach", async () => {

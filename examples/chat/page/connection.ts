@@ -49,18 +49,18 @@ export class Connection {
   async *follow(signal: AbortSignal): AsyncGenerator<FollowResponse> {
     while (!signal.aborted) {
       const chat = this.#chat;
-      const silence = new AbortController();
+      const stream = new AbortController();
+      const end = () => stream.abort();
+      // Safari before 17.4 has no AbortSignal.any.
+      signal.addEventListener("abort", end);
       let timer = 0;
       const hear = () => {
         clearTimeout(timer);
-        timer = window.setTimeout(() => silence.abort(), silentMaxMs);
+        timer = window.setTimeout(end, silentMaxMs);
       };
       hear();
       try {
-        for await (const changes of chat.follow(
-          { after: this.#revision },
-          { signal: AbortSignal.any([signal, silence.signal]) },
-        )) {
+        for await (const changes of chat.follow({ after: this.#revision }, { signal: stream.signal })) {
           hear();
           this.#onConnected(true);
           // Behind a forwarded port or a proxy, the address of the page may be the only one within reach.
@@ -74,6 +74,7 @@ export class Connection {
         if (ConnectError.from(error).code === Code.OutOfRange) this.#revision = 0n;
         await this.#leave(chat, error);
       } finally {
+        signal.removeEventListener("abort", end);
         clearTimeout(timer);
       }
     }
