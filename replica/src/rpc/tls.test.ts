@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { connect as connectTls, type PeerCertificate, type TLSSocket } from "node:tls";
 import { Code, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
@@ -160,6 +161,24 @@ describe("a port with TLS", () => {
     const socket = connectTls(port, "127.0.0.1", { ca: authority.cert, ALPNProtocols: ["other"] });
     await new Promise((resolve) => socket.on("error", resolve));
     await until(() => lines.some(({ why }) => /application protocol/.test(String(why))), "a line of the log");
+  });
+
+  it("logs the address of a caller that resets its connection after an alert", async () => {
+    const { port } = await start();
+    const socket = plainSocket(port);
+    const sendOnly = new Duplex({
+      read: () => {},
+      write: (chunk, _encoding, done) => socket.write(chunk, done),
+    });
+    const client = connectTls({ socket: sendOnly, maxVersion: "TLSv1.2" });
+    ends.push(() => client.destroy());
+    await once(socket, "data");
+    // The fatal alert unknown_ca (RFC 5246 §7.2).
+    socket.write(Buffer.from([0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x30]));
+    socket.resetAndDestroy();
+    await expect
+      .poll(() => lines.find(({ msgId }) => msgId === "tls.refused"))
+      .toMatchObject({ from: "127.0.0.1", why: expect.stringContaining("unknown ca") });
   });
 
   it("closes a connection that does not finish its handshake", async () => {

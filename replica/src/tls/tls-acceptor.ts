@@ -71,7 +71,7 @@ export class TlsAcceptor {
 
   refused(socket: Socket, why: string): void {
     const { certificate, log } = this.#options;
-    log?.record("tls.refused", { port: certificate.port, from: socket.remoteAddress ?? "", why });
+    log?.record("tls.refused", { port: certificate.port, from: callerAddress(socket), why });
   }
 
   #secured(socket: TLSSocket): void {
@@ -113,7 +113,15 @@ function flawText(code: string, { validFromDate, validToDate }: X509Certificate)
   return "it is not from an authority that the port trusts, or comes without its intermediate certificates";
 }
 
-/** Identifies an open connection. Node.js doesn't provide the socket below a TLS socket. */
+/**
+ * The system has no address for a connection that was reset. The socket below a TLS socket has kept it since `accept`.
+ * `_parent` is not documented, so only the log depends on it.
+ */
+function callerAddress(socket: Socket & { readonly _parent?: Socket | null }): string {
+  return socket.remoteAddress ?? socket._parent?.remoteAddress ?? "an unknown address";
+}
+
+/** Identifies an open connection. Node.js has no public API for the socket below a TLS socket. */
 function addressesOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }
