@@ -34,6 +34,7 @@ differ in ids, times and sizes, and in this:
 ${differences.join("\n")}
 
 A delete that returns previous values takes at most 10,000 keys and 4 MiB of them. A transaction that writes puts up to 10,000 keys,
-deletes up to 10,000, visits up to 20,000 and returns up to 4 MiB.
+deletes up to 10,000, visits up to 20,000 and returns up to 4 MiB. Its ranges visit all their keys, even if they have a limit or only count.
+A transaction that only reads compares up to 20,000 keys.
 `;
 }
