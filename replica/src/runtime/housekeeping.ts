@@ -88,6 +88,7 @@ export class Housekeeping {
       const { records, passed } = directory.store.scrubStep(bounds);
       metrics.scrubbedRecords.increment(records);
       if (passed) metrics.scrubPasses.increment();
+      directory.store.checkMetaStep(bounds);
       this.#crossCheck();
     } catch (error) {
       failed(error);

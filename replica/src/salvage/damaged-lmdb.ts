@@ -66,7 +66,9 @@ export class DamagedLmdb {
   /** The few names fit into one page. */
   #tablesIn(tree: TreeRoot): Tables {
     const tables = new Map<string, TreeRoot>();
-    for (const node of unlessDamaged(() => readNodes(this, { tree, page: tree.root, depth: 1 })) ?? []) {
+    for (const node of unlessDamaged(() =>
+      readNodes(this.read(tree.root), { tree, page: tree.root, depth: 1 }),
+    ) ?? []) {
       const root = unlessDamaged(() => subTreeOf(tree.root, node, true));
       // An outdated list of tables may refer to pages that a later transaction has reused.
       if (root !== undefined && transactionOf(this.read(root.root)) <= transactionOf(this.read(tree.root)))
@@ -81,7 +83,7 @@ export class DamagedLmdb {
     const open: OpenPage[] = tree.root === noPage ? [] : [{ tree, page: tree.root, depth: tree.depth }];
     for (let next = open.pop(); next !== undefined; next = open.pop()) {
       const at = next;
-      const nodes = unlessDamaged(() => readNodes(this, at));
+      const nodes = unlessDamaged(() => readNodes(this.read(at.page), at));
       if (nodes === undefined) yield undefined;
       else if (at.depth > 1) open.push(...childrenOf(at, nodes).reverse());
       else

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { type GuardOptions, guardWrite } from "./guard-write.ts";
-import { FULL_DISK_ADVICE, isDamage, isFull } from "./io-error.ts";
+import { FULL_DISK_ADVICE, isDamage, isFull, isOfLmdb } from "./io-error.ts";
 import type { EngineTable, EngineView, Machine, TableEngine } from "./machine.types.ts";
 import { StorageError, type StorageUsage } from "./types.ts";
 
@@ -92,7 +92,10 @@ export class Environment {
         cause,
       );
     }
-    return gate.raise("diskFailed", `a write to ${name}/ failed: ${describe(cause)}`, cause);
+    const advice = isOfLmdb(cause)
+      ? ". Start again: if this repeats, the replica checks the file for damage"
+      : "";
+    return gate.raise("diskFailed", `a write to ${name}/ failed: ${describe(cause)}${advice}`, cause);
   }
 
   async #hasNoSpace(): Promise<boolean> {

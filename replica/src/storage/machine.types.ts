@@ -125,6 +125,8 @@ export interface FileCheckOptions {
   readonly walk: boolean;
   /** The file need not survive a crash, so it is not flushed. */
   readonly isTemporary?: boolean;
+  /** Damage that only harms writes is ignored. */
+  readonly isOnlyRead?: boolean;
   /** Called between the steps of a walk. May throw to end it. */
   readonly proceed?: () => void;
 }

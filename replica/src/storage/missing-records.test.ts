@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { FatalError } from "../errors.ts";
 import { checkDataFile } from "./system/lmdb-file.ts";
 import { openTest, put, removeFolder, seed, temporaryFolder } from "./testing/fixtures.ts";
-import { hideRecord } from "./testing/hide-record.ts";
+import { hideRecord, misdirectLookups } from "./testing/hide-record.ts";
 import { leakPage } from "./testing/leak-page.ts";
 
 const pageBytes = 4096;
@@ -40,15 +40,23 @@ function misplace(from: number, to: number): void {
   writeFileSync(file, bytes);
 }
 
-test.each(["leaf", "branch"] as const)(
+test.each([
+  ["leaf", /invalid amount of free space/],
+  ["branch", /has \d+ records instead of 200/],
+] as const)(
   "a store that lacks records because of a %s page passes no snapshot to other members (B7)",
-  async (kind) => {
+  async (kind, what) => {
     hideRecord(file, "row 1", kind);
     const { directory, fatal } = await openForTest();
-    await expect(directory.snapshots.create()).rejects.toThrow(/has \d+ records instead of 200/);
+    await expect(directory.snapshots.create()).rejects.toThrow(what);
     expect(fatal).toMatchObject([{ reason: "corruptStore" }]);
   },
 );
+
+test("a recovery refuses a store that has fewer records than LMDB has counted (B7)", async () => {
+  hideRecord(file, "row 1");
+  await expect(openTest(folder, { keepsDamaged: true })).rejects.toThrow(/has \d+ records instead of 200/);
+});
 
 test("commits during a copy record by record don't count as damage", async () => {
   leakPage(file);
@@ -77,6 +85,44 @@ test.each([
     expect(() => [...directory.store.scan("idx", everything)]).toThrow("out of order");
   },
 );
+
+test.each([false, true])(
+  "an erased sector does not pass for the end of a range (reverse: %s) (B7)",
+  async (reverse) => {
+    const bytes = readFileSync(file);
+    // Whole nodes are erased, so that no checksum fails first. A node's header has 8 bytes.
+    for (const { index } of bytes.toString("latin1").matchAll(/row 1100(?=....value)/gs))
+      bytes.fill(0, index - 8, index + 212);
+    writeFileSync(file, bytes);
+    const { directory, fatal } = await openForTest();
+    const range = { start: row(10).key, end: row(190).key, reverse };
+    expect(() => [...directory.store.scan("idx", range)]).toThrow("a range of idx cannot be read");
+    expect(fatal).toMatchObject([{ reason: "corruptStore" }]);
+  },
+);
+
+test("a commit that extends a range while it is read does not count as damage", async () => {
+  const { store } = (await openForTest()).directory;
+  const records = store.scan("idx", { start: row(198).key, end: undefined });
+  records.next();
+  await store.commit([row(200)]);
+  expect([...records]).toHaveLength(1);
+});
+
+test("the scrub finds a branch page that misdirects lookups (B7)", async () => {
+  misdirectLookups(file, "row 1");
+  const { store } = (await openForTest()).directory;
+  expect(() => {
+    while (!store.scrubStep({ maxRecords: 500, maxBytes: 1e6 }).passed);
+  }).toThrow("a record of idx is not found by its key");
+});
+
+test("a store that has lost the name of its table meta is set aside, and not taken for empty (B7)", async () => {
+  writeFileSync(file, readFileSync(file, "latin1").replaceAll("meta", "meua"), "latin1");
+  const { directory } = await openForTest();
+  expect(directory.notes[0]).toContain("it has records, but no applied index");
+  expect(directory.store.get("idx", row(0).key)).toBeUndefined();
+});
 
 test("a replica that stops can end a walk", async () => {
   const proceed = (): void => {

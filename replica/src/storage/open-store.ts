@@ -4,7 +4,8 @@ import { isOfLmdb } from "./io-error.ts";
 import { durableRename } from "./layout.ts";
 import type { FileCheck } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
-import { StoreBackend } from "./store-backend.ts";
+import { StoreBackend, tables } from "./store-backend.ts";
+import { systemAfter } from "./system/system-machine.ts";
 
 /**
  * A damaged LMDB page can crash the process, and would do so at every start. After this many starts without a clean
@@ -14,6 +15,8 @@ const walkAfterStarts = 2;
 const READ_TRIES = 3;
 /** An empty store is smaller, also with pages of 64 KiB. */
 const EMPTY_MAX_BYTES = 1024 * 1024;
+/** A start checks this much of the table `meta`. The check of a larger one continues in the background. */
+const START_CHECK = { steps: 100, maxRecords: 1000, maxBytes: 512 * 1024 };
 
 export interface OpenedStore {
   readonly store: StoreBackend;
@@ -34,17 +37,23 @@ export async function openStore(context: OpenContext): Promise<OpenedStore> {
       return { store, lost: store.meta() ? undefined : "store/ is empty" };
     } catch (error) {
       if (!isStoreDamage(error)) throw error;
-      return setAside(context, (error as Error).message);
+      if (context.options.keepsDamaged === true && error instanceof FatalError) throw error;
+      return setAside(context, (await markedDamage(context)) ?? (error as Error).message);
     }
   }
   return setAside(context, damage);
 }
 
+async function markedDamage({ layout, machine }: OpenContext): Promise<string | undefined> {
+  const mark = await machine.files.readFile(layout.damageMark);
+  return mark && `damage was found: ${mark}`;
+}
+
 async function findDamage(context: OpenContext): Promise<string | undefined> {
   const { layout, machine } = context;
   const { files } = machine;
-  const mark = await files.readFile(layout.damageMark);
-  if (mark !== undefined) return `damage was found: ${mark}`;
+  const marked = await markedDamage(context);
+  if (marked !== undefined) return marked;
   const starts = Number((await files.readFile(layout.startsMark)) ?? 0);
   const check = await checkFile(
     context,
@@ -58,10 +67,13 @@ async function findDamage(context: OpenContext): Promise<string | undefined> {
 }
 
 /** A failed read is repeated, since only a bad sector fails again. Other members have the data. */
-async function checkFile({ layout, machine }: OpenContext, walk: boolean): Promise<FileCheck> {
+async function checkFile({ layout, machine, options }: OpenContext, walk: boolean): Promise<FileCheck> {
   for (let tries = 1; ; tries++) {
     try {
-      return await machine.checkDataFile(layout.storeFile, { walk });
+      return await machine.checkDataFile(layout.storeFile, {
+        walk,
+        isOnlyRead: options.keepsDamaged === true,
+      });
     } catch (error) {
       const { code, syscall } = error as NodeJS.ErrnoException;
       if (code !== "EIO" || syscall !== "read") throw error;
@@ -70,7 +82,7 @@ async function checkFile({ layout, machine }: OpenContext, walk: boolean): Promi
   }
 }
 
-/** Called after a clean end or a complete scrub, which show that the store is intact. */
+/** Called after a clean end, or a commit and a complete scrub, which show that the store is intact. */
 export function forgetStarts({ layout, machine }: OpenContext): Promise<void> {
   return machine.files.remove(layout.startsMark);
 }
@@ -91,13 +103,26 @@ async function openBackend(context: OpenContext): Promise<StoreBackend> {
   };
   const store = new StoreBackend(environment, { onScrubbed });
   try {
-    store.meta();
+    await checkMeta(context, store);
     await files.syncFolder(layout.store);
     await files.syncFolder(layout.directory);
     return store;
   } catch (error) {
     await environment.close();
     throw error;
+  }
+}
+
+/** The state machine takes a missing record for its default, such as no access control. Probes are answered meanwhile. */
+async function checkMeta(
+  { options: { after = systemAfter } }: OpenContext,
+  store: StoreBackend,
+): Promise<void> {
+  // Such a store would count as empty, and the log would be applied to it a second time.
+  if (store.meta() === undefined && tables.some((table) => store.count(table) > 0))
+    throw store.damaged("it has records, but no applied index");
+  for (let step = 0; step < START_CHECK.steps && !store.checkMetaStep(START_CHECK); step++) {
+    await new Promise<void>((resolve) => void after(1, resolve));
   }
 }
 

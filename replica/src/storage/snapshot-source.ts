@@ -11,6 +11,7 @@ import { isFull, isLost, isUnaccounted } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { isStoreDamage } from "./open-store.ts";
+import { Scrub } from "./scrub.ts";
 import { StoreBackend, tables } from "./store-backend.ts";
 import type { StoreMeta } from "./store-meta.ts";
 import { systemAfter } from "./system/system-machine.ts";
@@ -144,7 +145,9 @@ export class LocalSnapshots implements SnapshotSource {
   async #verify(environment: Environment): Promise<void> {
     const { after = systemAfter } = this.#context.options;
     const store = new StoreBackend(environment, { onScrubbed: () => undefined });
-    while (!store.scrubStep(verifiedAtOnce).passed) {
+    // Lookups are not needed, because `#verifyCopy` checks the branch pages.
+    const scrub = new Scrub((table, start) => store.scan(table, { start, end: undefined }));
+    while (!scrub.step(verifiedAtOnce).passed) {
       await new Promise<void>((resolve) => void after(1, resolve));
       this.#proceed();
     }

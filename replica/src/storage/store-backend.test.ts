@@ -110,6 +110,7 @@ describe("reading and writing", () => {
 describe("durability", () => {
   it("commits a batch completely or not at all, in the order of the calls", async () => {
     const { store } = directory;
+    await seed(directory, 1, 1);
     await Promise.all(
       Array.from({ length: 10 }, (_, i) => store.commit([put("a", `${i}`), put(`k${i}`, "x")])),
     );

@@ -4,6 +4,7 @@ import { FatalError } from "../errors.ts";
 import { type Environment, keyMaxBytes, transactionMaxOperations } from "./environment.ts";
 import type { KvWrite, ScanOptions, Table } from "./kv-backend.types.ts";
 import type { EngineTable } from "./machine.types.ts";
+import { MetaCheck } from "./meta-check.ts";
 import { Scrub } from "./scrub.ts";
 import { appliedKey, decodeStoreMeta, type StoreMeta } from "./store-meta.ts";
 import type { DurableStore, ScrubLimits, ScrubProgress, StorageUsage } from "./types.ts";
@@ -24,14 +25,11 @@ const tableSeeds: Record<Table, number> = {
   idx: crc32("idx"),
 };
 
-interface PreparedWrite {
-  readonly table: Table;
-  readonly key: Uint8Array;
-  readonly record: Buffer | undefined;
-}
-
 export interface StoreBackendOptions {
-  /** Called after a scrub has read every record, and so nearly every page. */
+  /**
+   * Called after a scrub has read every record, and so nearly every page. Some damage only harms writes, so a commit must have
+   * succeeded before.
+   */
   readonly onScrubbed: () => void;
 }
 
@@ -41,7 +39,12 @@ export class StoreBackend implements DurableStore {
   #environment: Environment;
   #lastCommit: Promise<void> = Promise.resolve();
   #hasFreeList: Environment | undefined;
-  readonly #scrub = new Scrub((table, start) => this.scan(table, { start, end: undefined }));
+  readonly #scrub = new Scrub((table, start) => this.scanWithLookups(table, start));
+  #metaCheck = new MetaCheck(this);
+  /** Stays set after a commit has failed, because its writes may still appear. */
+  #isCommitting = false;
+  #hasCommitted = false;
+  #postponedCheck: ScrubLimits | undefined;
 
   constructor(environment: Environment, options: StoreBackendOptions) {
     this.#environment = environment;
@@ -53,6 +56,7 @@ export class StoreBackend implements DurableStore {
     const old = this.#environment;
     this.#environment = environment;
     this.#scrub.restart();
+    this.#metaCheck = new MetaCheck(this);
     return old;
   }
 
@@ -110,6 +114,14 @@ export class StoreBackend implements DurableStore {
     }
   }
 
+  /** Also looks up each record. A scan does not compare the keys in branch pages, so it misses a flipped bit there (B7). */
+  *scanWithLookups(table: Table, start: Uint8Array): Generator<readonly [Uint8Array, Uint8Array]> {
+    for (const record of this.scan(table, { start, end: undefined })) {
+      if (!this.#stored(table, record[0])) throw this.damaged(`a record of ${table} is not found by its key`);
+      yield record;
+    }
+  }
+
   /** The durable state record; undefined before the first commit. */
   meta(): StoreMeta | undefined {
     const value = this.get("meta", appliedKey);
@@ -119,19 +131,26 @@ export class StoreBackend implements DurableStore {
   /** Resolves when the writes are durable. Commits run in the order of the calls. */
   commit(writes: Iterable<KvWrite>): Promise<void> {
     const prepared = prepare(writes);
-    const done = this.#lastCommit.then(async () => {
-      const environment = this.#environment;
-      await this.#beginFreeList(environment);
-      const engineTables = tablesOf(environment);
-      return environment.commit(() => {
-        for (const { table, key, record } of prepared) {
-          if (record) engineTables[table].put(key, record);
-          else engineTables[table].remove(key);
-        }
-      });
-    });
+    const done = this.#lastCommit.then(() => this.#write(prepared));
     this.#lastCommit = done.catch(() => undefined);
     return done;
+  }
+
+  async #write(prepared: readonly KvWrite[]): Promise<void> {
+    if (this.#postponedCheck) this.checkMetaStep(this.#postponedCheck);
+    this.#metaCheck.beforeCommit(prepared);
+    this.#isCommitting = true;
+    const environment = this.#environment;
+    await this.#beginFreeList(environment);
+    const engineTables = tablesOf(environment);
+    await environment.commit(() => {
+      for (const { table, key, value } of prepared) {
+        if (value) engineTables[table].put(key, value);
+        else engineTables[table].remove(key);
+      }
+    });
+    this.#isCommitting = false;
+    this.#hasCommitted = true;
   }
 
   /**
@@ -159,8 +178,18 @@ export class StoreBackend implements DurableStore {
 
   scrubStep(limits: ScrubLimits): ScrubProgress {
     const progress = this.#scrub.step(limits);
-    if (progress.passed) this.#options.onScrubbed();
+    if (progress.passed && this.#hasCommitted) this.#options.onScrubbed();
     return progress;
+  }
+
+  checkMetaStep(limits: ScrubLimits): boolean {
+    this.#postponedCheck = this.#isCommitting ? limits : undefined;
+    return !this.#isCommitting && this.#metaCheck.step(limits);
+  }
+
+  /** The number of records that LMDB has counted, including those that damage hides. */
+  count(table: Table): number {
+    return this.#environment.table(table).entryCount;
   }
 
   #verify(table: Table, key: Uint8Array, record: Buffer): Buffer {
@@ -193,10 +222,10 @@ function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {
 
 /**
  * Copies and checks all writes before LMDB receives any: an error in the middle of a transaction would leave half of it
- * queued.
+ * queued. The copied values begin with their checksums.
  */
-function prepare(writes: Iterable<KvWrite>): PreparedWrite[] {
-  const prepared: PreparedWrite[] = [];
+function prepare(writes: Iterable<KvWrite>): KvWrite[] {
+  const prepared: KvWrite[] = [];
   let block = Buffer.alloc(0);
   let blockBytes = firstBlockBytes;
   for (const { table, key, value } of writes) {
@@ -206,7 +235,7 @@ function prepare(writes: Iterable<KvWrite>): PreparedWrite[] {
       `a key of ${keyBytes} bytes, the limit is ${keyMaxBytes}`,
     );
     if (!value) {
-      prepared.push({ table, key, record: undefined });
+      prepared.push({ table, key, value: undefined });
       continue;
     }
     const size = checksumBytes + value.byteLength;
@@ -218,7 +247,7 @@ function prepare(writes: Iterable<KvWrite>): PreparedWrite[] {
     block = block.subarray(size);
     record.writeUInt32LE(checksumOf(table, key, value), 0);
     record.set(value, checksumBytes);
-    prepared.push({ table, key, record });
+    prepared.push({ table, key, value: record });
   }
   assert(prepared.length <= transactionMaxOperations, `a commit of ${prepared.length} writes is too large`);
   return prepared;

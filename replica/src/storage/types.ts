@@ -73,6 +73,11 @@ export interface DurableLog extends LogStorage {
 export interface DurableStore extends KvBackend {
   /** Verifies the next records. Throws FatalError corruptStore on damage. */
   scrubStep(limits: ScrubLimits): ScrubProgress;
+  /**
+   * Continues the search for missing records of `meta`, and returns whether a pass is complete. During a commit, the step is
+   * postponed until the next commit begins. Throws FatalError corruptStore on damage.
+   */
+  checkMetaStep(limits: ScrubLimits): boolean;
   /** Reports damage that a reader has found, which ends the process. Returns the error to throw. */
   damaged(what: string): Error;
 }

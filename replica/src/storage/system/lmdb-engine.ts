@@ -1,5 +1,6 @@
 import { type Database, open, type RootDatabase, type Transaction } from "lmdb";
 import { assert } from "../../assert.ts";
+import { corruptedCode } from "../io-error.ts";
 import type { EngineRange, EngineTable, EngineView, TableEngine } from "../machine.types.ts";
 import { expectAddressSpace } from "./address-space.ts";
 import { withCode } from "./copy-error.ts";
@@ -123,7 +124,27 @@ class LmdbTable implements EngineTable {
   *range(range: EngineRange, view?: EngineView): IterableIterator<readonly [Buffer, Buffer]> {
     if (range.end?.byteLength === 0) return;
     const options = { ...lmdbRange(range), ...readOptions(view) };
-    for (const { key, value } of this.#database.getRange(options)) yield [key as Buffer, value];
+    let last: Buffer | undefined;
+    for (const { key, value } of this.#database.getRange(options)) {
+      last = key as Buffer;
+      yield [last, value];
+    }
+    if (range.limit === undefined) this.#checkEnd(range, view, last);
+  }
+
+  /** lmdb-js takes a node with an empty key, as in an erased sector, for the end of a range. So the end is also read backwards (B7). */
+  #checkEnd(range: EngineRange, view: EngineView | undefined, last: Buffer | undefined): void {
+    const end = this.#lastKey({ ...range, reverse: !range.reverse, limit: 1 }, view);
+    const isEnd = (key: Buffer | undefined): boolean => (key && end ? key.equals(end) : key === end);
+    // The second read is needed because a commit may have changed the range since the first one began.
+    if (isEnd(last) || isEnd(this.#lastKey(range, view))) return;
+    throw Object.assign(new Error("a range ends before its last record"), { code: corruptedCode });
+  }
+
+  #lastKey(range: EngineRange, view: EngineView | undefined): Buffer | undefined {
+    let last: Uint8Array | undefined;
+    for (last of this.#database.getKeys({ ...lmdbRange(range), ...readOptions(view) }));
+    return last as Buffer | undefined;
   }
 
   put(key: Uint8Array, value: Uint8Array): void {

@@ -16,6 +16,8 @@ const headerBytes = 24;
 const metaBytes = headerBytes + 144;
 /** Pages that are checked before other work gets its turn. */
 const PAGES_AT_ONCE = 64;
+/** Far more than a transaction can allocate and free again. LMDB fails to open a file whose stated size it can't map. */
+const UNWRITTEN_MAX_BYTES = 64 * 1024 ** 3;
 /** Offsets in MDB_meta, which has magic, version, address and map size, then the trees of free pages and of names. */
 const freeTreeAt = headerBytes + 24;
 const mainTreeAt = freeTreeAt + 48;
@@ -78,9 +80,13 @@ export async function checkDataFile(path: string, options: FileCheckOptions): Pr
     if (size === 0) return { kind: "empty" };
     const meta = newestMeta(file);
     if (!meta) return { kind: "damaged", what: "a meta page of the data file is invalid" };
-    const short = size < Number(meta.lastPage + 1n) * meta.pageBytes;
-    if (!short && !options.walk) return { kind: "good" };
-    const what = await inSteps(findTreeDamage(pagesOf(file, size, meta), meta.trees), options.proceed);
+    const unwrittenBytes = Number(meta.lastPage + 1n) * meta.pageBytes - size;
+    if (unwrittenBytes > UNWRITTEN_MAX_BYTES)
+      return { kind: "damaged", what: "the data file is much smaller than its meta page states" };
+    if (unwrittenBytes <= 0 && !options.walk) return { kind: "good" };
+    const transaction = options.isOnlyRead === true ? undefined : meta.transaction;
+    const pages = { ...pagesOf(file, size, meta), transaction };
+    const what = await inSteps(findTreeDamage(pages, meta.trees), options.proceed);
     return what === undefined ? { kind: "good" } : { kind: "damaged", what };
   } finally {
     closeSync(file);
@@ -96,7 +102,11 @@ async function inSteps<T>(walk: Generator<undefined, T>, proceed?: () => void): 
   }
 }
 
-function pagesOf(file: number, size: number, { pageBytes, lastPage }: MetaPage): PageFile {
+function pagesOf(
+  file: number,
+  size: number,
+  { pageBytes, lastPage }: MetaPage,
+): Omit<PageFile, "transaction"> {
   const present = BigInt(Math.floor(size / pageBytes));
   const isAllocated = (page: bigint, count: bigint): boolean => page + count <= lastPage + 1n;
   return {

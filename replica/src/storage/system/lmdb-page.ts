@@ -14,6 +14,8 @@ export interface TreeRoot {
 
 export interface PageFile {
   readonly pageBytes: number;
+  /** The newest transaction. Undefined if the file is only read, so that damage which only harms writes is ignored. */
+  readonly transaction: bigint | undefined;
   /** Whether the pages are allocated and present in the file. */
   has(page: bigint, count: bigint): boolean;
   /** Whether the pages are allocated. Free pages at the end may be missing from the file. */
@@ -27,8 +29,12 @@ const nodeHeaderBytes = 8;
 const branchFlag = 0x01;
 const leafFlag = 0x02;
 export const overflowFlag = 0x04;
+/** P_LOOSE and P_KEEP. LMDB never writes a page that has one of them. */
+const unwrittenFlags = 0xc000;
 export const bigDataFlag = 0x01;
 export const subTreeFlag = 0x02;
+/** F_DUPDATA of a node, and MDB_DUPSORT of a table. No table has several values for a key. */
+const duplicatesFlag = 0x04;
 const overflowRecordBytes = 24;
 const treeRecordBytes = 48;
 
@@ -65,9 +71,8 @@ export function childrenOf<Tree extends TreeRoot>(
   }));
 }
 
-export function readNodes(file: Pick<PageFile, "pageBytes" | "read">, at: OpenPage): Node[] {
+export function readNodes(bytes: Buffer, at: OpenPage): Node[] {
   const { page, depth } = at;
-  const bytes = file.read(page);
   const flags = bytes.readUInt16LE(18);
   const free = bytes.readUInt16LE(20);
   const wanted = depth > 1 ? branchFlag : leafFlag;
@@ -75,7 +80,7 @@ export function readNodes(file: Pick<PageFile, "pageBytes" | "read">, at: OpenPa
     throw new TreeDamage(`page ${page} has an unexpected number or type`);
   }
   const count = free >> 1;
-  if (headerBytes + free > file.pageBytes || count === 0)
+  if (headerBytes + free > bytes.byteLength || count === 0)
     throw new TreeDamage(`page ${page} has an invalid header`);
   const nodes = Array.from({ length: count }, (_, i) => readNode(bytes, page, i, depth > 1));
   const keys = nodes.slice(depth > 1 ? 1 : 0).map(({ key }) => key);
@@ -86,6 +91,19 @@ export function readNodes(file: Pick<PageFile, "pageBytes" | "read">, at: OpenPa
 /** The transaction that wrote a page. It is never above that of a page that refers to it. */
 export function transactionOf(bytes: Buffer): bigint {
   return bytes.readBigUInt64LE(8);
+}
+
+/** LMDB takes a page of a later transaction for its own copy, and crashes when it writes to the mapping. */
+export function checkCommitted(bytes: Buffer, page: bigint, newest: bigint): void {
+  if (transactionOf(bytes) > newest || bytes.readUInt16LE(18) & unwrittenFlags)
+    throw new TreeDamage(`page ${page} belongs to no committed transaction`);
+}
+
+/** Nodes fill a page from its end without gaps. With a wrong offset or size, LMDB copies the wrong bytes when it changes the page. */
+export function checkPacked(bytes: Buffer, page: bigint, nodes: readonly Node[]): void {
+  let end = headerBytes + bytes.readUInt16LE(22);
+  for (const { key, data } of nodes) end += (nodeHeaderBytes + key.byteLength + data.byteLength + 1) & ~1;
+  if (end !== bytes.byteLength) throw new TreeDamage(`page ${page} has an invalid amount of free space`);
 }
 
 /** The number of nodes that a leaf claims to have, as far as they fit into the page; 0 for other pages. */
@@ -142,14 +160,24 @@ export function overflowOf({ data }: Node): [first: bigint, count: bigint] {
   return [data.readBigUInt64LE(0), data.readBigUInt64LE(16)];
 }
 
+/** The bytes of its overflow pages that a node claims, including their header. */
+export function overflowBytes({ low, high }: Node): number {
+  return headerBytes + low + high * 0x10000;
+}
+
+/** Whether a node of a leaf, or the table that it describes, claims to have duplicates. */
+export function hasDuplicates({ flags, data }: Node): boolean {
+  const ofTable = flags & subTreeFlag ? (data[4] ?? 0) : 0;
+  return ((flags | ofTable) & duplicatesFlag) !== 0;
+}
+
 /** The value of a leaf node, which may be on overflow pages. */
 export function contentsOf(file: Pick<PageFile, "read">, node: Node): Buffer {
   if (!(node.flags & bigDataFlag)) return node.data;
   const [first, count] = overflowOf(node);
-  const bytes = node.low + node.high * 0x10000;
+  const bytes = overflowBytes(node);
   const pages = Array.from({ length: Number(count) }, (_, i) => file.read(first + BigInt(i)));
   const all = Buffer.concat(pages);
-  if (headerBytes + bytes > all.byteLength)
-    throw new TreeDamage(`page ${first} is too small for its contents`);
-  return all.subarray(headerBytes, headerBytes + bytes);
+  if (bytes > all.byteLength) throw new TreeDamage(`page ${first} is too small for its contents`);
+  return all.subarray(headerBytes, bytes);
 }

@@ -1,10 +1,14 @@
 import {
   bigDataFlag,
+  checkCommitted,
+  checkPacked,
   childrenOf,
   contentsOf,
+  hasDuplicates,
   type Node,
   noPage,
   type OpenPage,
+  overflowBytes,
   overflowFlag,
   overflowOf,
   type PageFile,
@@ -43,7 +47,12 @@ export function* findTreeDamage(
       const { tree, page, depth } = next;
       pages.use(page, 1n);
       yield;
-      const nodes = readNodes(file, next);
+      const bytes = file.read(page);
+      const nodes = readNodes(bytes, next);
+      if (file.transaction !== undefined) {
+        checkCommitted(bytes, page, file.transaction);
+        checkPacked(bytes, page, nodes);
+      }
       if (depth > 1) {
         // A compacted file has its pages in the order of the keys. The kernel reads ahead only in that direction.
         open.push(...childrenOf(next, nodes).reverse());
@@ -51,6 +60,7 @@ export function* findTreeDamage(
       }
       tree.foundRecords += nodes.length;
       for (const node of nodes) {
+        if (hasDuplicates(node)) throw new TreeDamage(`page ${page} has a node with invalid flags`);
         if (node.flags & subTreeFlag) enter(subTreeOf(page, node, tree.bytewise));
         else if (node.flags & bigDataFlag) yield* readOverflow(file, pages, node);
         if (!tree.bytewise) freeLists.push(contentsOf(file, node));
@@ -78,12 +88,15 @@ function checkCount({ records, foundRecords }: OpenTree): void {
 function* readOverflow(file: PageFile, pages: PageMap, node: Node): Generator<undefined, void> {
   const [first, count] = overflowOf(node);
   pages.use(first, count);
+  if (overflowBytes(node) > Number(count) * file.pageBytes)
+    throw new TreeDamage(`page ${first} is too small for its contents`);
   const header = file.read(first);
   const isWhole =
     header.readBigUInt64LE(0) === first &&
     (header.readUInt16LE(18) & 0xff) === overflowFlag &&
     BigInt(header.readUInt32LE(20)) === count;
   if (!isWhole) throw new TreeDamage(`page ${first} has an invalid header for ${count} overflow pages`);
+  if (file.transaction !== undefined) checkCommitted(header, first, file.transaction);
   for (let page = first + 1n; page < first + count; page++) {
     file.read(page);
     yield;
