@@ -65,6 +65,9 @@ export function describeSlots(view: View, indices: readonly number[]): string {
     const isRepeated = waiting.includes(":") && reasons.indexOf(waiting) < at;
     return `${index} (${isRepeated ? "the same" : waiting})`;
   });
+  // "slots 0, 1 (CrashLoop)" would seem to give the reason for both.
+  const isAmbiguous = reasons.some((reason, at) => reason === undefined && reasons[at + 1] !== undefined);
+  if (isAmbiguous) return texts.map((text) => `slot ${text}`).join(", ");
   return `${texts.length === 1 ? "slot" : "slots"} ${texts.join(", ")}`;
 }
 

@@ -468,9 +468,9 @@ steps:
   - "restartSlot 2 pod-2 delete # the process has an old template and serves nothing"
   - "restartSlot 0 pod-0 delete # slot 0 has an old template, with which no leader is elected"
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
   Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; no leader is elected: processes with an old template are being replaced, one at a time"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
 ---
 title: "a newcomer in the slot of a lost voter is ignored"
 given:

@@ -8,7 +8,7 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 0: see status.recovery. Nothing happens until spec.recover.plan is a-2-90"
 ---
@@ -22,7 +22,7 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 0: see status.recovery. Nothing happens until spec.recover.plan is a-2-90"
 ---
@@ -36,7 +36,7 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 0: see status.recovery. Nothing happens until spec.recover.plan is a-2-90, and not a-2-89"
 ---
@@ -50,9 +50,9 @@ given:
     - { says: silent 9000, local: true, node: unreachable 9000 }
 steps: []
 conditions:
-  Available: "False NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable)"
+  Available: "False NoQuorum: 2 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 2 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable)"
+  Degraded: "True NoQuorum: 2 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable)"
 ---
 title: "a volume that another node can attach comes back: no plan is made"
 given:
@@ -64,9 +64,9 @@ given:
     - { says: silent 9000, replica: Unschedulable, missingLabels: zone in (a), node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
 ---
 title: "confirmed: the lost disks are given up first"
 given:
@@ -82,9 +82,9 @@ steps:
   - "deleteClaim 2 claim-2 # its disk is lost, and must not come back as a part of the old cluster"
   - "restartSlot 2 pod-2 delete # its disk is lost, and must not come back as a part of the old cluster"
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "True Recovering: lost disks are being replaced: slots 1 (Unschedulable), 2 (Unschedulable)"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
 ---
 title: "a new disk that does not answer yet may be an old one: nothing happens"
 given:
@@ -96,9 +96,9 @@ given:
     - { says: silent 5, replica: Starting }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Starting)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Starting)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Starting)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Starting)"
 ---
 title: "no lost disk can come back: the recovery is recorded"
 given:
@@ -111,9 +111,9 @@ given:
 steps:
   - "recordRecovery a-2-90 # no lost disk can come back: a new cluster begins with the disk in slot 0"
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
   Progressing: "True Recovering: no lost disk can come back: a new cluster begins with the disk in slot 0"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
 ---
 title: "a member that came back makes a majority: the plan is forgotten"
 given:
@@ -125,9 +125,9 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2 (Unschedulable)"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
 ---
 title: "of two disks, the one with the longer log is taken"
 given:
@@ -147,9 +147,9 @@ steps:
   - "deleteClaim 4 claim-4 # its disk is lost, and must not come back as a part of the old cluster"
   - "restartSlot 4 pod-4 delete # its disk is lost, and must not come back as a part of the old cluster"
 conditions:
-  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1, 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
+  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "True Recovering: lost disks are being replaced: slots 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
-  Degraded: "True NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1, 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
+  Degraded: "True NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
 ---
 title: "of five voters, one that may come back is waited for"
 given:
@@ -163,7 +163,7 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1 (CrashLoop), 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
+  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1 (CrashLoop), slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The replicas in slot 1 (CrashLoop) have to answer first. If their disks are lost as well, delete their claims and pods"
 ---
@@ -178,7 +178,7 @@ given:
 steps:
   - "restartSlot 0 pod-0 delete # its version can't report where its log ends"
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 need version 0.2.0 or later (spec.version)"
 ---
@@ -405,7 +405,7 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1 (Unschedulable), 2 (Unschedulable)"
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and no other disk is left: bring back a lost disk, restore a backup (docs/guide/backup.md), or salvage the keys (docs/guide/salvage.md)"
 ---
@@ -421,6 +421,6 @@ given:
     - { says: silent 60, replica: Unschedulable, local: true, node: gone }
 steps: []
 conditions:
-  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slots 0, 1, 2 (Unschedulable), 3 (Unschedulable), 4 (Unschedulable)"
+  Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: 'True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and has to be fetched from another member first: see "When the majority is lost" in docs/guide/troubleshooting.md'

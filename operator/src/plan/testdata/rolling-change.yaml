@@ -127,7 +127,7 @@ steps:
   - "restartSlot 1 pod-1 delete # the process has an old template and serves nothing"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
-  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; members with an old template have no leader: after 300 s their processes are replaced, one at a time; waiting for slots 0, 1 (CrashLoop), 2"
+  Progressing: "True Rolling: processes that serve nothing are being restarted with the new template; members with an old template have no leader: after 300 s their processes are replaced, one at a time; waiting for slot 0, slot 1 (CrashLoop), slot 2"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
 ---
 title: "a process that hangs during its start serves nothing after a minute"

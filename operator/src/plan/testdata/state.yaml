@@ -130,9 +130,9 @@ given:
 steps:
   - "startSlot 0 # the slot had a member"
 conditions:
-  Available: "False NoQuorum: 2 of 2 voters are down or know no leader: slots 0, 1 (CrashLoop)"
+  Available: "False NoQuorum: 2 of 2 voters are down or know no leader: slot 0, slot 1 (CrashLoop)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True NoQuorum: 2 of 2 voters are down or know no leader: slots 0, 1 (CrashLoop)"
+  Degraded: "True NoQuorum: 2 of 2 voters are down or know no leader: slot 0, slot 1 (CrashLoop)"
 ---
 title: "a majority reports that it has no leader: the store is unavailable, and no recovery is attempted (E13)"
 given:
