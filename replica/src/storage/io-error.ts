@@ -2,11 +2,8 @@
 const fullCodes = new Set<unknown>([28, 27, 122, "ENOSPC", "EFBIG", "EDQUOT"]);
 const failedCodes = new Set<unknown>([5, "EIO"]);
 
-/** MDB_CORRUPTED. */
-export const corruptedCode = -30796;
-
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID: the file is damaged. */
-const damageCodes = new Set<unknown>([-30797, corruptedCode, -30793]);
+const damageCodes = new Set<unknown>([-30797, -30796, -30793]);
 
 /**
  * MDB_INCOMPATIBLE from mdb_env_copyfd1: the used and free pages together are not all allocated pages (a page leak, or

@@ -10,7 +10,7 @@ const codes: readonly (readonly [text: RegExp, code: number])[] = [
   [/^(input\/output|i\/o) error/i, 5],
 ];
 
-/** Adds the error code to an error of lmdb-js' `backup`, which only has a message. */
+/** Adds the error code to an error that only has a message, such as that of lmdb-js' `backup`. */
 export function withCode(error: Error): Error {
   const code = codes.find(([text]) => text.test(error.message))?.[1];
   return code === undefined ? error : Object.assign(error, { code });

@@ -1,6 +1,5 @@
 import { type Database, open, type RootDatabase, type Transaction } from "lmdb";
 import { assert } from "../../assert.ts";
-import { corruptedCode } from "../io-error.ts";
 import type { EngineRange, EngineTable, EngineView, TableEngine } from "../machine.types.ts";
 import { expectAddressSpace } from "./address-space.ts";
 import { withCode } from "./copy-error.ts";
@@ -138,7 +137,7 @@ class LmdbTable implements EngineTable {
     const isEnd = (key: Buffer | undefined): boolean => (key && end ? key.equals(end) : key === end);
     // The second read is needed because a commit may have changed the range since the first one began.
     if (isEnd(last) || isEnd(this.#lastKey(range, view))) return;
-    throw Object.assign(new Error("a range ends before its last record"), { code: corruptedCode });
+    throw withCode(new Error("MDB_CORRUPTED: a range ends before its last record"));
   }
 
   #lastKey(range: EngineRange, view: EngineView | undefined): Buffer | undefined {
