@@ -58,6 +58,7 @@ resources:
 nodeSelector: {}
 affinity: {}
 # Of several operators; a constraint without a labelSelector is about the release's own pods.
+# It counts only those of one roll-out, unless it has its own matchLabelKeys, such as [].
 topologySpreadConstraints:
   - maxSkew: 1
     topologyKey: kubernetes.io/hostname

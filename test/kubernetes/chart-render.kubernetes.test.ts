@@ -232,6 +232,15 @@ describe("the rendered chart", () => {
     expect(await specWith([])).not.toHaveProperty("topologySpreadConstraints");
   });
 
+  it("keeps empty matchLabelKeys in a spread constraint, as in 0.1.0", async () => {
+    const topologySpreadConstraints = [
+      { maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "DoNotSchedule", matchLabelKeys: [] },
+    ];
+    const { template } = named(await render("one", { topologySpreadConstraints }), "Deployment", "rstore")
+      .spec!;
+    expect(template!.spec).toMatchObject({ topologySpreadConstraints });
+  });
+
   it("makes the operator the default container of its pod, beside the annotations of the user", async () => {
     const podAnnotations = { "example.com/note": "x" };
     const { template } = named(await render("one", { podAnnotations }), "Deployment", "rstore").spec!;

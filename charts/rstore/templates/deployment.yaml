@@ -121,7 +121,7 @@ spec:
       topologySpreadConstraints:
         {{- range . }}
         {{- $constraint := . }}
-        {{- if not (hasKey . "labelSelector") }}{{ $constraint = merge (dict) . $own }}{{ end }}
+        {{- if not (hasKey . "labelSelector") }}{{ $constraint = mergeOverwrite (deepCopy $own) . }}{{ end }}
         - {{- toYaml $constraint | nindent 10 }}
         {{- end }}
       {{- end }}
