@@ -13,7 +13,7 @@ import {
   type TestOptions,
   temporaryFolder,
 } from "../storage/testing/fixtures.ts";
-import { hideRecord } from "../storage/testing/hide-record.ts";
+import { hideRecord, misdirectLookups } from "../storage/testing/hide-record.ts";
 import { entryOf, put, remove, salvaged, WrittenDisk } from "./salvage-harness.ts";
 import { EVERYTHING } from "./salvaged-store.ts";
 
@@ -56,6 +56,19 @@ test("a key with a damaged value is named, and no file of the directory changes"
   const before = contents();
   expect(await salvaged(path)).toEqual({ ...both, verified: { b: "banana" }, lost: ["a"] });
   expect(contents()).toEqual(before);
+});
+
+test("a flipped bit in a branch page does not hide the counters", async () => {
+  const path = await written(async (disk) => {
+    const leases = Array.from({ length: 300 }, (_, i) => BigInt(i + 1));
+    await disk.write(...leases.map((lease) => ({ type: "lease-grant", lease, ttlMs: 60_000 }) as const));
+    await disk.flush();
+    // Both transactions in the file then have a branch page.
+    await disk.write({ type: "lease-revoke", lease: 1n });
+    await disk.flush();
+  });
+  misdirectLookups(join(path, store), "lease/");
+  expect(await salvaged(path)).toMatchObject(both);
 });
 
 test("the value before a damaged one is uncertain", async () => {

@@ -41,8 +41,12 @@ function versionsIn(file: DamagedLmdb): (Version & { readonly counters: Counters
 }
 
 function readCounters(file: DamagedLmdb, tables: Tables): Counters | undefined {
+  const meta = tables.get("meta");
+  if (meta === undefined) return undefined;
   const [applied, history] = [appliedKey, HISTORY_META_KEY].map((key) => {
-    const found = file.walk(tables.get("meta")).find((raw) => raw?.key.equals(key));
+    const isWanted = (raw: RawRecord | undefined): boolean => raw?.key.equals(key) === true;
+    // The second search passes a page in which a flipped bit has changed another key.
+    const found = file.walk(meta).find(isWanted) ?? file.walk({ ...meta, ignoresOrder: true }).find(isWanted);
     return found && verifiedValue("meta", key, found.record);
   });
   return applied && history && { applied: decodeStoreMeta(applied), history: decodeHistoryMeta(history) };

@@ -10,6 +10,8 @@ export interface TreeRoot {
   readonly bytewise: boolean;
   /** The number of records that LMDB has counted. Only those of tables are compared. */
   readonly records?: number;
+  /** Pages are accepted although their keys are out of order. */
+  readonly ignoresOrder?: boolean;
 }
 
 export interface PageFile {
@@ -93,7 +95,7 @@ export function transactionOf(bytes: Buffer): bigint {
   return bytes.readBigUInt64LE(8);
 }
 
-/** LMDB takes a page of a later transaction for its own copy, and crashes when it writes to the mapping. */
+/** With a later transaction or these flags, LMDB takes a page for its own unwritten copy. The next write then fails or crashes. */
 export function checkCommitted(bytes: Buffer, page: bigint, newest: bigint): void {
   if (transactionOf(bytes) > newest || bytes.readUInt16LE(18) & unwrittenFlags)
     throw new TreeDamage(`page ${page} belongs to no committed transaction`);
@@ -113,6 +115,7 @@ export function leafNodeCount(bytes: Buffer): number {
 }
 
 function isInOrder(keys: readonly Buffer[], { tree, start, end }: OpenPage): boolean {
+  if (tree.ignoresOrder === true) return true;
   const compare = tree.bytewise ? Buffer.compare : compareIntegers;
   if (start !== undefined && keys.length > 0 && compare(start, keys[0]!) > 0) return false;
   return keys.every((key, i) => {
