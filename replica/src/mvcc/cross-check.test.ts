@@ -69,6 +69,22 @@ test.each<[string, KvWrite, string]>([
   expect(passOver(backend)).toMatchObject({ kind: "damaged", what: expect.stringContaining(what) });
 });
 
+test("a missing value that a read at the compacted revision needs is damage (B7)", () => {
+  const { backend } = written();
+  backend.write([lostEvent(2)]);
+  const store = new Store(backend);
+  store.compact(2n);
+  expect(store.crossCheck.step(() => false)).toMatchObject({ kind: "damaged" });
+});
+
+test("a key that was created again does not need its compacted tombstone", () => {
+  const store = new Store(written().backend);
+  for (const key of [a, b]) store.put({ key, value: key, lease: 0n, ...plain });
+  store.compact(6n);
+  while (store.compactStep({ maxRecords: 100, maxBytes: 1e6 }));
+  expect(store.crossCheck.step(() => false)).toEqual({ kind: "passed" });
+});
+
 test.each([
   ["a value that a restore has left behind is no damage", false, "passed"],
   ["a missing key whose history is compacted is damage (B7)", true, "damaged"],

@@ -87,8 +87,9 @@ export class CrossCheck {
     const needsKey = main > compacted || this.#pass!.unseenKeys > 0;
     if (newest === undefined ? needsKey : newest.main < main)
       return `a key that revision ${main} changed is missing or outdated`;
-    const { previousMain, previousSub } = decodeEventState(main, sub, record);
-    const isKept = previousMain > compacted;
+    const { previousMain, previousSub, version } = decodeEventState(main, sub, record);
+    // Compaction keeps each value that was current at its revision, but no tombstone before a creation.
+    const isKept = previousMain > compacted || (main > compacted && version !== 1);
     return isKept ? this.#checkExists({ main: previousMain, sub: previousSub }) : undefined;
   }
 }
