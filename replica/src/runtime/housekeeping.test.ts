@@ -39,7 +39,7 @@ function idleParts(change: object): Parts {
     directory: {
       snapshots: { storeLeaksPages: false },
       log: { indexLeaving: () => 0n, firstIndex: () => 1n, bytesAfter: () => 0 },
-      store: { scrubStep: () => ({ records: 0, bytes: 0, passed: false }) },
+      store: { checkMetaStep: () => false, scrubStep: () => ({ records: 0, bytes: 0, passed: false }) },
     },
     limits,
     metrics: noMetrics,
@@ -127,7 +127,7 @@ test("a follower does not transfer leadership (B12)", async () => {
 test("verified records and complete passes are counted", async () => {
   const metrics = createInstruments(runtimeCounted);
   const steps = [false, true, false].map((passed) => ({ records: 5, bytes: 50, passed }));
-  const store = { scrubStep: () => steps.shift()! };
+  const store = { checkMetaStep: () => false, scrubStep: () => steps.shift()! };
   const log = { indexLeaving: () => 0n, firstIndex: () => 1n, bytesAfter: () => 0 };
   await handOversUntil(2 * limits.housekeepingMs, {
     metrics,
@@ -147,7 +147,7 @@ test("the log keeps less on a disk with little space, and a margin of large entr
   };
   const directory = {
     log,
-    store: { scrubStep: () => ({ records: 0, bytes: 0, passed: false }) },
+    store: { checkMetaStep: () => false, scrubStep: () => ({ records: 0, bytes: 0, passed: false }) },
     snapshots: { storeLeaksPages: false },
   };
   const machine = { ...idleParts({}).machine, durableAppliedIndex: 990n };
