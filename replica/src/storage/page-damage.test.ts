@@ -3,7 +3,8 @@ import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import type { KvWrite } from "./kv-backend.types.ts";
 import { type Layout, layoutOf } from "./layout.ts";
-import { checkDataFile } from "./system/lmdb-file.ts";
+import { checkDataFile, decodeMeta } from "./system/lmdb-file.ts";
+import { readNodes } from "./system/lmdb-page.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import { openTest, put, removeFolder, seed, type TestOptions, temporaryFolder } from "./testing/fixtures.ts";
 import type { DataDirectory } from "./types.ts";
@@ -52,6 +53,19 @@ test.each<[string, Place, number, string]>([
   flip(place, mask);
   writeFileSync(layout.startsMark, "2");
   expect((await openForTest()).notes).toEqual([expect.stringContaining(what)]);
+});
+
+test("after two crashes, a start finds a page that is listed as free twice (B7)", async () => {
+  const file = readFileSync(layout.storeFile);
+  const pageAt = (page: bigint): Buffer => file.subarray(Number(page) * pageBytes).subarray(0, pageBytes);
+  const [a, b] = [decodeMeta(pageAt(0n))!, decodeMeta(pageAt(1n))!];
+  const [tree] = (a.transaction > b.transaction ? a : b).trees;
+  const { data: list } = readNodes(pageAt(tree.root), { tree, page: tree.root, depth: 1 }).at(-1)!;
+  // A list begins with its length.
+  list.copy(list, 16, 8, 16);
+  writeFileSync(layout.storeFile, file);
+  writeFileSync(layout.startsMark, "2");
+  expect((await openForTest()).notes).toEqual([expect.stringContaining("listed as free twice")]);
 });
 
 test("a recovery reads a store whose damage only harms writes", async () => {

@@ -67,7 +67,8 @@ export function* findTreeDamage(
       }
     }
     trees.forEach(checkCount);
-    for (const list of freeLists) checkFreeList(list, pages);
+    const free = file.transaction === undefined ? undefined : new PageMap(file);
+    for (const list of freeLists) checkFreeList(list, pages, free);
   } catch (error) {
     if (error instanceof TreeDamage) return error.message;
     throw error;
@@ -103,7 +104,7 @@ function* readOverflow(file: PageFile, pages: PageMap, node: Node): Generator<un
   }
 }
 
-/** The pages in use, one bit each. */
+/** A set of pages, one bit each. */
 class PageMap {
   readonly #file: PageFile;
   #bits = new Uint8Array(1024);
@@ -116,8 +117,12 @@ class PageMap {
     if (first < 2n || count < 1n || !this.#file.has(first, count)) {
       throw new TreeDamage(`${count} pages from ${first} on are used but missing from the data file`);
     }
+    this.add(first, count, "used");
+  }
+
+  add(first: bigint, count: bigint, state: "used" | "listed as free"): void {
     for (let page = Number(first); page < Number(first + count); page++) {
-      if (this.#has(page)) throw new TreeDamage(`page ${page} is used twice`);
+      if (this.#has(page)) throw new TreeDamage(`page ${page} is ${state} twice`);
       if (page >> 3 >= this.#bits.length) this.#grow(page);
       this.#bits[page >> 3]! |= 1 << (page & 7);
     }
@@ -146,7 +151,7 @@ class PageMap {
 /**
  * A list begins with its length. A negative number is the length of a run of pages, and the next number its first page.
  */
-function checkFreeList(list: Buffer, pages: PageMap): void {
+function checkFreeList(list: Buffer, pages: PageMap, free: PageMap | undefined): void {
   const entries = list.byteLength / 8 - 1;
   const length = entries < 0 ? -1n : list.readBigInt64LE(0);
   if (length < 0n || length > entries) throw new TreeDamage("a list of free pages has an invalid length");
@@ -159,5 +164,6 @@ function checkFreeList(list: Buffer, pages: PageMap): void {
     if (first < 2n || !pages.isAllocated(first, run))
       throw new TreeDamage(`page ${first} is free but was never allocated`);
     if (pages.uses(first, run)) throw new TreeDamage(`page ${first} is both free and in use`);
+    free?.add(first, run, "listed as free");
   }
 }
