@@ -41,6 +41,8 @@ it("a flipped bit that hides the settings of access control does not switch it o
   await replica.stop();
   misdirectLookups(join(replica.dataDir, "store", "data.mdb"), "access/role/");
 
+  replica.spawn();
+  expect(await replica.exit).toMatchObject({ code: 74 });
   await replica.start();
   await cluster.leader();
   expect(await post(url, "kv/range", { key: btoa("key") })).toBe(400);

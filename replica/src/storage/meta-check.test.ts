@@ -51,8 +51,9 @@ describe.each([
     /a record of meta is not found by its key/,
   ],
 ])("if %s (B7)", (_, damage, what) => {
-  test("a start sets the store aside", async () => {
+  test("a start fails, and the next one sets the store aside", async () => {
     damage();
+    await expect(openTest(folder)).rejects.toMatchObject({ reason: "corruptStore" });
     const { notes } = await openForTest();
     expect(notes[0]).toMatch(new RegExp(`set aside as damaged-store/: damage was found: ${what.source}$`));
   });

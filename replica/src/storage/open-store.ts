@@ -30,18 +30,18 @@ export interface OpenedStore {
  */
 export async function openStore(context: OpenContext): Promise<OpenedStore> {
   const damage = await findDamage(context);
-  if (damage === undefined) {
-    try {
-      const store = await openBackend(context);
-      // The store is missing, or an earlier start created it and no snapshot was installed yet.
-      return { store, lost: store.meta() ? undefined : "store/ is empty" };
-    } catch (error) {
-      if (!isStoreDamage(error)) throw error;
-      if (context.options.keepsDamaged === true && error instanceof FatalError) throw error;
-      return setAside(context, (await markedDamage(context)) ?? (error as Error).message);
-    }
+  if (damage !== undefined) return setAside(context, damage);
+  let store: StoreBackend;
+  try {
+    store = await openBackend(context);
+  } catch (error) {
+    if (!isStoreDamage(error)) throw error;
+    if (context.options.keepsDamaged === true && error instanceof FatalError) throw error;
+    return setAside(context, (await markedDamage(context)) ?? (error as Error).message);
   }
-  return setAside(context, damage);
+  await checkMeta(context, store);
+  // The store is missing, or an earlier start created it and no snapshot was installed yet.
+  return { store, lost: store.meta() ? undefined : "store/ is empty" };
 }
 
 async function markedDamage({ layout, machine }: OpenContext): Promise<string | undefined> {
@@ -103,7 +103,9 @@ async function openBackend(context: OpenContext): Promise<StoreBackend> {
   };
   const store = new StoreBackend(environment, { onScrubbed });
   try {
-    await checkMeta(context, store);
+    // Such a store would count as empty, and the log would be applied to it a second time.
+    if (store.meta() === undefined && tables.some((table) => store.count(table) > 0))
+      throw store.damaged("it has records, but no applied index");
     await files.syncFolder(layout.store);
     await files.syncFolder(layout.directory);
     return store;
@@ -113,16 +115,20 @@ async function openBackend(context: OpenContext): Promise<StoreBackend> {
   }
 }
 
-/** The state machine takes a missing record for its default, such as no access control. Probes are answered meanwhile. */
-async function checkMeta(
-  { options: { after = systemAfter } }: OpenContext,
-  store: StoreBackend,
-): Promise<void> {
-  // Such a store would count as empty, and the log would be applied to it a second time.
-  if (store.meta() === undefined && tables.some((table) => store.count(table) > 0))
-    throw store.damaged("it has records, but no applied index");
-  for (let step = 0; step < START_CHECK.steps && !store.checkMetaStep(START_CHECK); step++) {
-    await new Promise<void>((resolve) => void after(1, resolve));
+/**
+ * The state machine takes a missing record for its default, such as no access control. Damage ends the process, because
+ * lmdb-js can overwrite memory when it scans a damaged page. The next start sets the store aside.
+ */
+async function checkMeta({ options }: OpenContext, store: StoreBackend): Promise<void> {
+  const { after = systemAfter } = options;
+  try {
+    for (let step = 0; step < START_CHECK.steps && !store.checkMetaStep(START_CHECK); step++) {
+      // Probes are answered meanwhile.
+      await new Promise<void>((resolve) => void after(1, resolve));
+    }
+  } catch (error) {
+    await store.environment.close();
+    throw error;
   }
 }
 
