@@ -15,6 +15,8 @@ interface OpenStream {
   readonly life: Life;
   readonly stream: WatchStream;
   next: Promise<WatchOutput | undefined> | undefined;
+  /** The caller has given it up, so the checks describe another stream. A paused member learns this late. */
+  isLeft?: true;
 }
 
 /** Watches several ranges in one call at any member, and continues at another member when the call ends. */
@@ -92,6 +94,7 @@ export class Watcher {
       cluster.world.coverage.count(`watches.${output.type}`);
       if (this.#pauseMeanMs > 0) await this.#caller.sleep(random.exponential(this.#pauseMeanMs));
     }
+    open.isLeft = true;
     open.life.enter(() => open.stream.close());
   }
 
@@ -112,6 +115,7 @@ export class Watcher {
         );
         const revision = Number(replica!.answerState().revision);
         const output = await Promise.race([open.next, late]);
+        if (open.isLeft) return undefined;
         if (output === "nothing yet") for (const check of this.#checks) check.starves(slot.name, revision);
         else open.next = undefined;
         return output;
