@@ -88,7 +88,7 @@ export class CrossCheck {
     if (newest === undefined ? needsKey : newest.main < main)
       return `a key that revision ${main} changed is missing or outdated`;
     const { previousMain, previousSub, version } = decodeEventState(main, sub, record);
-    // Compaction keeps each value that was current at its revision, but no tombstone before a creation.
+    // An uncompacted update or delete needs the value that it replaced. A creation (version 1) replaced no value.
     const isKept = previousMain > compacted || (main > compacted && version !== 1);
     return isKept ? this.#checkExists({ main: previousMain, sub: previousSub }) : undefined;
   }

@@ -116,7 +116,7 @@ async function openBackend(context: OpenContext): Promise<StoreBackend> {
 }
 
 /**
- * The state machine takes a missing record for its default, such as no access control. Damage ends the process, because
+ * Runs before the replica serves, because a hidden record could switch access control off. Damage ends the process, because
  * lmdb-js can overwrite memory when it scans a damaged page. The next start sets the store aside.
  */
 async function checkMeta({ options }: OpenContext, store: StoreBackend): Promise<void> {

@@ -74,7 +74,7 @@ test("a recovery reads a store whose damage only harms writes", async () => {
   expect(`${store.get("idx", Buffer.from("small"))}`).toBe("a value");
 });
 
-test("a flipped bit in the number of pages is damage, and no lack of memory (B7)", async () => {
+test("a flipped bit in the number of pages is reported as damage, not as a lack of memory (B7)", async () => {
   for (const page of [0, 1]) flip(() => page * pageBytes + 149, 0x80);
   expect((await openForTest()).notes).toEqual([expect.stringContaining("much smaller than its meta page")]);
 });

@@ -95,7 +95,7 @@ export function transactionOf(bytes: Buffer): bigint {
   return bytes.readBigUInt64LE(8);
 }
 
-/** With a later transaction or these flags, LMDB takes a page for its own unwritten copy. The next write then fails or crashes. */
+/** Refuses a page whose header marks it as uncommitted. A write to such a page fails, or crashes LMDB. */
 export function checkCommitted(bytes: Buffer, page: bigint, newest: bigint): void {
   if (transactionOf(bytes) > newest || bytes.readUInt16LE(18) & unwrittenFlags)
     throw new TreeDamage(`page ${page} belongs to no committed transaction`);
