@@ -37,7 +37,12 @@ beforeEach(async () => {
   granted = [];
   failure = undefined;
   failing = undefined;
-  server = await FakeReplicaServer.start({
+  server = await startServer();
+});
+afterEach(() => server.stop());
+
+function startServer(): Promise<FakeReplicaServer> {
+  return FakeReplicaServer.start({
     changeAccess: ({ change }) => {
       const isMeant = change.case === failing && JSON.stringify(change.value).includes("web:site");
       if (failure !== undefined && (failing === undefined || isMeant)) throw failure;
@@ -45,8 +50,7 @@ beforeEach(async () => {
       if (change.case === "grantRole") granted.push(change.value);
     },
   });
-});
-afterEach(() => server.stop());
+}
 
 /** Returns the findings. */
 async function grant(
@@ -125,7 +129,7 @@ it("reports what fails for half a minute, and goes on with the rest", async () =
 
 it.each([
   ["grantRole", Reason.ACCESS_REFUSED, "the role system:serviceaccount:web:site"],
-  ["grantKeys", Reason.INVALID_ARGUMENT, "one of its entries in keys"],
+  ["grantKeys", Reason.INVALID_ARGUMENT, 'its entry in keys for "app/"'],
 ])("switches access control on although %s is refused", async (kind, reason, what) => {
   failing = kind;
   failure = refusal("wrong", { reason });
@@ -134,6 +138,18 @@ it.each([
   const [finding] = await grant(30);
   expect(finding?.message).toContain(`system:serviceaccount:web:site can't get ${what}: `);
   expect(finding?.message).not.toMatch(/ChangeAccess|grant[A-Z]/);
+});
+
+it("keeps reporting a refused grant, in the terms of the spec, when another member leads", async () => {
+  failing = "grantKeys";
+  failure = refusal("permission.range_end must be after key", { reason: Reason.INVALID_ARGUMENT });
+  await grant(0);
+  const former = server;
+  server = await startServer();
+  await former.stop();
+  expect(await grant(30)).toMatchObject([
+    { message: expect.stringMatching(/for "app\/": end must be after key$/) },
+  ]);
 });
 
 it("leaves access control off while a grant fails with a temporary error", async () => {

@@ -21,6 +21,7 @@ const checkEveryMs = 60_000;
  * for a moment.
  */
 const patienceMs = 30_000;
+const shownKeyMaxCharacters = 64;
 
 export interface AccessParts extends KeepParts {
   readonly observation: Pick<Observation, "input" | "addresses">;
@@ -94,7 +95,8 @@ async function changeRights(
     } catch (error) {
       const grant = failedGrant(change);
       if (grant === undefined || !isLastingRefusal(error)) throw error;
-      refused.push(`${grant}: ${error.message}`);
+      // The text identifies the problem. With the leader's address in it, each election would restart `patienceMs`.
+      refused.push(`${grant}: ${withSpecFields(error.problem)}`);
     }
   }
   const made = changes.length - refused.length;
@@ -105,7 +107,15 @@ async function changeRights(
 /** Describes a refused grant by its user or role and its right. Undefined for other changes. */
 function failedGrant({ case: kind, value }: AccessChange): string | undefined {
   if (kind === "grantRole") return `${value.user} can't get the role ${value.role}`;
-  return kind === "grantKeys" ? `${value.role} can't get one of its entries in keys` : undefined;
+  if (kind !== "grantKeys") return undefined;
+  const key = [...new TextDecoder().decode(value.permission?.key)];
+  const shown = key.length > shownKeyMaxCharacters ? [...key.slice(0, shownKeyMaxCharacters), "…"] : key;
+  return `${value.role} can't get its entry in keys for ${JSON.stringify(shown.join(""))}`;
+}
+
+/** Replicas name the fields of the request, which differ from those of the spec. */
+function withSpecFields(problem: string): string {
+  return problem.replace(/^permission\.range_end/, "end").replace(/^permission\.key/, "prefix, key or end");
 }
 
 function isLastingRefusal(error: unknown): error is ReplicaCallError {

@@ -10,12 +10,19 @@ export class ReplicaCallError extends Error {
   readonly reason: Reason | undefined;
   /** Of the configuration in force, or of a removal; 0n when the reason has none. */
   readonly index: bigint;
+  /** The message without the call and the replica's address. */
+  readonly problem: string;
 
-  constructor(message: string, reason: Reason | undefined, options: ErrorOptions & { index?: bigint } = {}) {
+  constructor(
+    message: string,
+    reason: Reason | undefined,
+    options: ErrorOptions & { index?: bigint; problem?: string } = {},
+  ) {
     super(message, options);
     this.name = "ReplicaCallError";
     this.reason = reason;
     this.index = options.index ?? 0n;
+    this.problem = options.problem ?? message;
   }
 }
 
@@ -24,7 +31,9 @@ export function replicaCallError(error: unknown, what: string): ReplicaCallError
   const connectError = ConnectError.from(error, Code.Unavailable);
   const [detail] = connectError.findDetails(ErrorDetailSchema);
   const reason = detail && reasonFromWire(detail.reason);
-  return new ReplicaCallError(`${what}: ${problemOf(connectError)}`, reason, {
+  const problem = problemOf(connectError);
+  return new ReplicaCallError(`${what}: ${problem}`, reason, {
+    problem,
     cause: error,
     index: detail?.index ?? 0n,
   });
