@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { createServer, type ServerHttp2Stream } from "node:http2";
+import { connect, createServer, type ServerHttp2Stream } from "node:http2";
 import * as net from "node:net";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { expect, test, vi } from "vitest";
@@ -215,4 +215,55 @@ test("a stream opens another connection if the server accepts no more on the pre
   for (let open = 0; open < 5; open++)
     await connection.stream("/a", new Uint8Array(0), { requestId: "1", signal });
   expect(sessions).toBe(3);
+});
+
+/** Passes the first request of a method on without its body, as Apache httpd does when it repeats a request. */
+async function proxyThatLosesBody(fake: FakeReplica, method: string): Promise<string> {
+  const server = createServer();
+  server.on("session", (session) => ends.push(() => session.destroy()));
+  let hasLost = false;
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
+    const upstream = connect(fake.url).on("error", () => {});
+    ends.push(() => upstream.destroy());
+    const request = upstream.request(headers);
+    stream.on("error", () => {});
+    request.on("error", (error) => stream.destroy(error));
+    request.on("response", (fields) => {
+      if (stream.destroyed) return;
+      stream.respond(fields);
+      request.pipe(stream);
+    });
+    const loses = !hasLost && headers[":path"]!.endsWith(`/${method}`);
+    hasLost ||= loses;
+    if (loses) request.end();
+    else stream.pipe(request);
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  ends.push(() => server.close());
+  return `http://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
+}
+
+test("deletePages keeps other keys if a proxy loses the body of its range request", async () => {
+  const fake = await replica();
+  const direct = clientOf([fake]);
+  await direct.batch(["keep", "old/1"].map((key) => ({ type: "put", key, value: "1" })));
+  const client = clientOf([await proxyThatLosesBody(fake, "Range")], { discover: false, timeoutMs: 20_000 });
+  for await (const _step of client.deletePages({ prefix: "old/" }));
+  expect([await direct.getText("keep"), await direct.getText("old/1")]).toEqual(["1", undefined]);
+});
+
+test("a stream declares the length of its request", async () => {
+  const server = createServer();
+  server.on("session", (session) => ends.push(() => session.destroy()));
+  let length: string | undefined;
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
+    length = headers["content-length"];
+    stream.on("error", () => {}).respond({ ":status": 200 });
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  ends.push(() => server.close());
+  const connection = new Connection(`http://127.0.0.1:${(server.address() as net.AddressInfo).port}`);
+  ends.push(() => connection.close());
+  await connection.stream("/a", new Uint8Array(7), { requestId: "1", signal: new AbortController().signal });
+  expect(length).toBe("7");
 });

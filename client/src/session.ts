@@ -169,6 +169,9 @@ export class Session implements Channel {
       const stream = this.#connection.send({
         path,
         fields: {
+          // Apache httpd repeats a request without its body. Without a length that is a valid request, for example for
+          // the range of all keys.
+          "content-length": String(body.byteLength),
           "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
           // A program in JavaScript may give a number, and the header encoder takes only strings.
           "x-request-id": String(requestId),
@@ -210,6 +213,7 @@ export class Session implements Channel {
       const stream = this.#connection.send({
         path,
         fields: {
+          "content-length": String(body.byteLength),
           "x-request-id": requestId,
           authorization,
           [failoverHeader]: canFailOver ? "true" : undefined,
