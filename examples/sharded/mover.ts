@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Place, ShardMap } from "./shard-map.ts";
 import { chooseStore, shards } from "./shards.ts";
-import { changeState, hasState, type Stores } from "./stores.ts";
+import { acceptShard, changeState, hasReached, hasState, type State, type Stores } from "./stores.ts";
 
 const intervalMs = 1_000;
 /** The shards whose keys have to wait at the same time. */
@@ -68,13 +68,7 @@ export class Mover {
     for (const address of this.#map.stores) this.#stores.at(address);
     const place = { store, epoch: (before?.epoch ?? 0) + 1, from: before?.store ?? "" };
     // If the new store does not answer, this fails, and the shard stays where it is.
-    const isAccepted = await this.#stores.at(store).transact(async (tx) => {
-      const [state, epoch] = ((await tx.getText(`states/${shard}`)) ?? "closed 0").split(" ");
-      if (state === "open" || Number(epoch) > place.epoch) return false;
-      tx.put(`states/${shard}`, `arriving ${place.epoch}`);
-      return true;
-    });
-    if (!isAccepted) {
+    if (!(await acceptShard(this.#stores.at(store), shard, place.epoch))) {
       // A changed entry in the map means that another gateway has begun to move the shard.
       if (await this.#map.hasChanged(shard, before)) return undefined;
       throw new Error(`${store} refuses shards: it belongs to another map, or has two addresses in the list`);
@@ -87,17 +81,25 @@ export class Mover {
     const target = this.#stores.at(place.store);
     const source = from === "" ? undefined : this.#stores.at(from);
     if (source !== undefined) {
+      // If a removed target has lost its data, the keys that the source still has are copied again.
+      if (!this.#map.stores.includes(place.store) && !(await this.#map.hasChanged(shard, place))) {
+        await acceptShard(target, shard, epoch);
+      }
       await changeState(source, shard, ["open", epoch - 1], ["closed", epoch]);
       // Nobody can change the keys in the source any more.
       for await (const { keyValues } of source.rangePages({ prefix: `keys/${shard}/` })) {
         const compares = [hasState(shard, "arriving", epoch)];
-        await Promise.all(
+        const copies = await Promise.all(
           keyValues.map(({ key, value }) => target.txn({ compares, success: [{ type: "put", key, value }] })),
         );
+        if (copies.some(({ succeeded }) => !succeeded)) await this.#check(place.store, shard, "open", epoch);
       }
+      // If a removed source has lost its data, its keys are given up.
+      if (this.#map.stores.includes(from)) await this.#check(from, shard, "closed", epoch);
     }
     await changeState(target, shard, ["arriving", epoch], ["open", epoch]);
     if (source !== undefined) {
+      await this.#check(place.store, shard, "open", epoch);
       const page = { prefix: `keys/${shard}/`, keysOnly: true, pageSize: deletesAtOnce };
       for await (const { keyValues } of source.rangePages(page)) {
         const success = keyValues.map(({ key }) => ({ type: "delete", key }) as const);
@@ -105,5 +107,13 @@ export class Mover {
       }
     }
     await this.#map.changePlace(shard, place, { store: place.store, epoch });
+  }
+
+  /** A step does nothing if another gateway was faster, but also if the store has lost its data. */
+  async #check(store: string, shard: string, state: State, epoch: number): Promise<void> {
+    if (await hasReached(this.#stores.at(store), shard, state, epoch)) return;
+    throw new Error(
+      `${store} has lost shard ${shard}: start it with its data, or take it off the list to give its keys up`,
+    );
   }
 }

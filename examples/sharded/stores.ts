@@ -33,7 +33,33 @@ export function hasState(shard: string, state: State, epoch: number): Compare {
   return { key: `states/${shard}`, value: `${state} ${epoch}` };
 }
 
-/** Does nothing if the shard has another state than `from`: then another gateway was faster. */
+function parseState(text = "closed 0"): { readonly state: State; readonly epoch: number } {
+  const [state, epoch] = text.split(" ");
+  return { state: state as State, epoch: Number(epoch) };
+}
+
+/** Whether the shard has this state, or a later epoch. */
+export async function hasReached(
+  store: Keyspace,
+  shard: string,
+  state: State,
+  epoch: number,
+): Promise<boolean> {
+  const found = parseState(await store.getText(`states/${shard}`));
+  return found.epoch > epoch || (found.epoch === epoch && found.state === state);
+}
+
+/** Sets the state `arriving`. Returns false if the shard is open in the store, or has a later epoch. */
+export function acceptShard(store: Keyspace, shard: string, epoch: number): Promise<boolean> {
+  return store.transact(async (tx) => {
+    const found = parseState(await tx.getText(`states/${shard}`));
+    if (found.state === "open" || found.epoch > epoch) return false;
+    tx.put(`states/${shard}`, `arriving ${epoch}`);
+    return true;
+  });
+}
+
+/** Does nothing if the shard has another state than `from`. */
 export async function changeState(
   store: Keyspace,
   shard: string,

@@ -1,13 +1,14 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { Keyspace } from "@rstore/client";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { adoptStores } from "../../examples/sharded/kubernetes.ts";
 import type {} from "../../examples/sharded/main.ts";
 import { Mover } from "../../examples/sharded/mover.ts";
 import { ShardMap } from "../../examples/sharded/shard-map.ts";
 import { ShardedKeys } from "../../examples/sharded/sharded-keys.ts";
-import { shardOf } from "../../examples/sharded/shards.ts";
+import { chooseStore, shardOf } from "../../examples/sharded/shards.ts";
 import { Stores } from "../../examples/sharded/stores.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -207,6 +208,70 @@ describe("examples/sharded", () => {
     await expect(sharded.run(key, (stored) => ({ type: "get", key: stored }))).rejects.toThrow(
       /copy of the map is outdated.*has lost its data/,
     );
+  });
+
+  describe("when an empty store answers in place of a store during a move", () => {
+    const shard = "00";
+    const to = chooseStore(shard, ["a", "b"])!;
+    const from = to === "a" ? "b" : "a";
+    const key = `keys/${shard}/name`;
+
+    /** A move after its second step. `isEmpty` is asked for each call to a store. */
+    async function beginMove(prefix: string, isEmpty: (address: string) => boolean) {
+      const at = (name: string) => store().client().prefix(`${prefix}/${name}/`);
+      await at(from).put(`states/${shard}`, "open 1");
+      await at(from).put(key, "Alice");
+      await at(to).put(`states/${shard}`, "arriving 2");
+      await at("map").put("stores", "a b");
+      await at("map").putJson(`shards/${shard}`, { store: to, epoch: 2, from });
+      const map = await ShardMap.open(at("map"));
+      const place = map.place.bind(map);
+      // The other shards need no move.
+      map.place = (one) => (one === shard ? place(one) : { store: chooseStore(one, map.stores)!, epoch: 1 });
+      const replaceable = (address: string) =>
+        new Proxy(at(address), {
+          get(real, method: "txn") {
+            const keys: Keyspace = isEmpty(address) ? at("empty") : real;
+            return keys[method].bind(keys);
+          },
+        });
+      return { at, map, mover: new Mover(map, { at: replaceable } as Stores) };
+    }
+
+    it.each([
+      { name: "target", address: to, first: 0, last: Infinity },
+      { name: "target, only for the copy", address: to, first: 0, last: 0 },
+      { name: "target, after the copy", address: to, first: 1, last: Infinity },
+      { name: "source", address: from, first: 0, last: Infinity },
+      { name: "source, after the shard was closed", address: from, first: 1, last: Infinity },
+    ])("keeps the keys until the store is back: $name", async ({ name, address, first, last }) => {
+      let call = -1;
+      let isBack = false;
+      const isEmpty = (one: string) => !isBack && one === address && ++call >= first && call <= last;
+      const { at, mover } = await beginMove(name, isEmpty);
+      await mover.settleAll();
+      const { problem } = mover;
+      isBack = true;
+      await mover.settleAll();
+      expect(await at(to).getText(key)).toBe("Alice");
+      expect(await at(to).getText(`states/${shard}`)).toBe("open 2");
+      expect(problem).toContain(`${address} has lost shard ${shard}`);
+      expect(mover.problem).toBeUndefined();
+    });
+
+    it.each([
+      { name: "target", lost: to, left: from, value: "Alice" },
+      { name: "source", lost: from, left: to, value: undefined },
+    ])("serves the shard again after the $name is taken off the list", async ({ lost, left, value }) => {
+      const { at, map, mover } = await beginMove(`without ${lost}`, (one) => one === lost);
+      await map.setStores([left]);
+      await eventually("the shard is in the remaining store", async () => {
+        await mover.settleAll();
+        return map.describe().stores[lost] === undefined;
+      });
+      expect(await at(left).getText(`states/${shard}`)).toMatch(/^open/);
+      expect(await at(left).getText(key)).toBe(value);
+    });
   });
 
   it("follows the ReplicatedStores with a label, but not into an empty list", async () => {
