@@ -30,6 +30,8 @@ export function createEtcdApi(parts: EtcdParts): ClientApi {
     })),
     isHot: (headers) => headers[needsLeaderHeader] === undefined,
     longCalls: calls.long.map(({ method }) => method),
+    // Watch and LeaseKeepAlive are bidirectional. If only they failed, a client could take a lock but not renew its lease.
+    grpcNeedsHttp2: true,
     errorFrom: etcdErrorFrom,
     plain: (shared) => createGateway(parts, calls, shared),
     routes: (router) => addRoutes(router, calls, parts),

@@ -26,6 +26,8 @@ export interface ClientApi {
   readonly isHot?: (headers: HeaderFields) => boolean;
   /** Unary methods that wait for other callers, without a time limit of the server. */
   readonly longCalls: readonly DescMethodUnary[];
+  /** Refuses gRPC over HTTP/1, as a proxy may forward it. gRPC-Web and Connect are still served. */
+  readonly grpcNeedsHttp2?: boolean;
   readonly errorFrom: ErrorDialect;
   /** Serves paths that belong neither to gRPC nor to Connect. */
   readonly plain?: (shared: PlainShared) => PlainHandler;

@@ -1,6 +1,6 @@
 import {
   Code,
-  type ConnectError,
+  ConnectError,
   type ConnectRouter,
   createConnectRouter,
   createContextValues,
@@ -69,6 +69,7 @@ interface Route {
   readonly urgent: boolean;
   /** The server sets no time limit: the call ends at the caller's deadline or when the caller disconnects. */
   readonly isLong: boolean;
+  readonly grpcNeedsHttp2: boolean;
   readonly errorFrom: ErrorDialect;
 }
 
@@ -94,10 +95,10 @@ export class ConnectHandler {
       },
     });
     for (const addRoutes of options.routes) addRoutes(router);
-    const dialects = new Map<string, ErrorDialect>();
-    for (const { routes, services, errorFrom } of options.apis) {
-      routes(router);
-      for (const { typeName } of services) dialects.set(typeName, errorFrom);
+    const apiByService = new Map<string, ClientApi>();
+    for (const api of options.apis) {
+      api.routes(router);
+      for (const { typeName } of api.services) apiByService.set(typeName, api);
     }
     for (const handler of router.handlers) {
       const { service, method, requestPath } = handler;
@@ -107,7 +108,8 @@ export class ConnectHandler {
       const name = `${service.typeName}/${method.name}`;
       const isConversation = streaming && method.methodKind !== "server_streaming";
       const isLong = streaming || options.apis.some((api) => api.longCalls.some((one) => one === method));
-      const errorFrom = dialects.get(service.typeName) ?? connectErrorFromReplicaError;
+      const { errorFrom = connectErrorFromReplicaError, grpcNeedsHttp2 = false } =
+        apiByService.get(service.typeName) ?? {};
       this.#routes.set(requestPath, {
         name,
         handler,
@@ -116,6 +118,7 @@ export class ConnectHandler {
         isConversation,
         urgent,
         isLong,
+        grpcNeedsHttp2,
         errorFrom,
       });
     }
@@ -138,6 +141,10 @@ export class ConnectHandler {
   #admit(exchange: Exchange): void {
     const { admission, streams, limits } = this.#options;
     const { request, route } = exchange;
+    if (lacksHttp2(route, request)) {
+      exchange.refuse(http2Needed());
+      return;
+    }
     if (route.streaming && streams.isFull) {
       exchange.refuse(streams.refusal());
       return;
@@ -213,8 +220,8 @@ class Exchange {
     return connectErrorFromThrown(error, name, { log: this.#options.log, request: this.#context }, errorFrom);
   }
 
-  refuse(error: ReplicaError): void {
-    this.#refusal = this.#connectError(error);
+  refuse(error: ReplicaError | ConnectError): void {
+    this.#refusal = error instanceof ReplicaError ? this.#connectError(error) : error;
     refuseBody(this.request, this.#response);
   }
 
@@ -265,6 +272,8 @@ class Exchange {
     });
     replaceAuthority(this.request.headers);
     const universal = universalRequestFromNodeRequest(this.request, this.#response, undefined, values);
+    // For a bidirectional method, connect-es would send an empty status 505 instead of the refusal.
+    if (lacksHttp2(this.route, this.request)) universal.httpVersion = "2.0";
     const { maxTimeoutMs } = limits;
     if (!this.route.isLong && timeoutMs !== undefined && timeoutMs > maxTimeoutMs) {
       universal.header.set(header, isGrpc ? `${Math.ceil(maxTimeoutMs / 1000)}S` : String(maxTimeoutMs));
@@ -331,6 +340,17 @@ class Exchange {
     const { name, isLong } = this.route;
     this.#options.requests.finished(this.#context, name, code, this.arrivedMs, { isLong });
   }
+}
+
+function lacksHttp2(route: Route, { httpVersionMajor, headers }: NodeRequest): boolean {
+  if (!route.grpcNeedsHttp2 || httpVersionMajor !== 1) return false;
+  return /^application\/grpc(?!-web)/i.test(headers["content-type"] ?? "");
+}
+
+function http2Needed(): ConnectError {
+  const message =
+    "gRPC needs HTTP/2, but the call reached the replica over HTTP/1: let the proxy forward TCP, such as with `mode tcp` in HAProxy";
+  return new ConnectError(message, Code.Unimplemented);
 }
 
 /** Connect refuses a content type without a body, and curl then prints nothing. */
