@@ -172,6 +172,8 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ missedHeartbeats: "10000" }, /--missed-heartbeats times --heartbeat-interval-ms must be at most/],
     [{ quotaBytes: "12 bananas" }, /--quota-bytes: give a number of bytes/],
     [{ clientListen: "4001" }, /--client-listen: give host:port/],
+    [{ peerListen: "http://0.0.0.0:2380" }, /--peer-listen: give host:port, such as 0.0.0.0:4101/],
+    [{ metricsListen: "http://0.0.0.0:2381" }, /--metrics-listen: give host:port, such as 0.0.0.0:4201/],
     [{ etcdListen: "0.0.0.0" }, /--etcd-listen: give host:port, such as [\d.:]+$/],
     [{ clientListen: "127.0.0.1:99999" }, /--client-listen: a port is at most 65535/],
     [{ diskDeadlineMs: "3000000000" }, /--disk-deadline-ms/],

@@ -40,11 +40,11 @@ export const configSchema = z.object({
     .max(128)
     .default(hostname())
     .describe("name shown to people (default: the host name)"),
-  clientListen: address.default("127.0.0.1:4001").describe("address for clients"),
+  clientListen: address(4001).default("127.0.0.1:4001").describe("address for clients"),
   clientAdvertise: clientUrl
     .default("")
     .describe("URL for clients of this replica (default: http://<client-listen>, https if TLS is required)"),
-  peerListen: address.default("127.0.0.1:4101").describe("address for members and administrators"),
+  peerListen: address(4101).default("127.0.0.1:4101").describe("address for members and administrators"),
   peerAdvertise: url.default("").describe("URL for other members (default: http://<peer-listen>)"),
   join: peerUrls
     .default("")
@@ -65,7 +65,7 @@ export const configSchema = z.object({
     .describe(
       "on SIGTERM, leave the cluster; with --join, the next start joins as a new member; without --leave, a stopped replica stays a member",
     ),
-  metricsListen: address.default("127.0.0.1:4201").describe("address for metrics and probes"),
+  metricsListen: address(4201).default("127.0.0.1:4201").describe("address for metrics and probes"),
   listenDualStack: flag
     .default(false)
     .describe("listening on 0.0.0.0 includes IPv6, like [::], if the machine has it"),
@@ -164,7 +164,7 @@ export const configSchema = z.object({
     .describe("how often a watch stream reports the revision up to which it has sent all changes"),
   etcdApi: flag.default(true).describe("the client port also serves the etcd v3 API, with the same data"),
   etcdListen: z
-    .union([z.literal(""), address], "give host:port, such as 127.0.0.1:2379")
+    .union([z.literal(""), address(2379)], "give host:port, such as 127.0.0.1:2379")
     .default("")
     .describe(
       "a further address where clients are served, for programs that expect an etcd at its port, such as 127.0.0.1:2379; none by default",

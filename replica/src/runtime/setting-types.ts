@@ -39,13 +39,14 @@ export const milliseconds = z.preprocess(
     .positive()
     .max(TIMER_MAX_MS),
 );
-export const address = z
-  .string()
-  .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, {
-    error: "give host:port, such as 0.0.0.0:4001",
-    abort: true,
-  })
-  .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
+export const address = (examplePort: number) =>
+  z
+    .string()
+    .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, {
+      error: `give host:port, such as 0.0.0.0:${examplePort}`,
+      abort: true,
+    })
+    .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
 /** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
 const urlOrEmpty = (protocol: RegExp, error: string) =>
   z.union([z.literal(""), z.url({ protocol, error })], error);
