@@ -316,6 +316,18 @@ it("a follower without a key warns when an encrypted full copy appears", async (
   expect(state.report.problem).toBeUndefined();
 });
 
+it("a full copy that can't be opened is named, and is not reported as a failure of the whole check", async () => {
+  const { target, said } = await follow(new Source(), 3_600_000, undefined, { checkEveryMs: 1 });
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  target.read = () => {
+    throw new BackupError("access denied");
+  };
+  await eventually(() => expect(said).not.toEqual([]));
+  expect(said).toEqual([
+    expect.stringMatching(/^the newest full copy, 0-10, can't be opened.*access denied/),
+  ]);
+});
+
 it("an interval of a month does not overflow the timer, which would end at once", async () => {
   const warned = vi.spyOn(process, "emitWarning");
   onTestFinished(() => warned.mockRestore());

@@ -160,7 +160,11 @@ export class Follower {
         this.#sayRarely(
           `${copy.name} is encrypted, but the increments after it are not: restart this process with --encryption-key-file`,
         );
-      } else throw error;
+      } else {
+        this.#sayRarely(
+          `the newest full copy, ${copy.name}, can't be opened: ${messageFrom(error)}. A restore needs it: run "rstore backup verify ${this.#target.name}"`,
+        );
+      }
     }
   }
 
