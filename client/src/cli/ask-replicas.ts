@@ -1,8 +1,9 @@
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
 import { timeoutText, withWholeTime } from "../error-texts.ts";
-import { isLateLogin, isSilence, RstoreError } from "../errors.ts";
+import { isSilence, RstoreError } from "../errors.ts";
 import type { MemberList, ReplicaStatus } from "../types.ts";
+import { cannotCheckUser } from "./cannot-check-user.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
 import { knownMembers } from "./known-members.ts";
@@ -29,14 +30,14 @@ export async function askOne<T>(
   return resultOf(endpoint, () => context.withClient(call, options));
 }
 
-/** A member without a leader can't check a password that it does not know. Its status needs no user. */
+/** Asks with the user first, so that a wrong password is reported. */
 export async function askStatus(
   context: CommandContext,
   endpoint: string,
   timeoutMs: number,
 ): Promise<EndpointResult<ReplicaStatus>> {
   const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
-  if (asked.error === undefined || !isLateLogin(asked.error)) return asked;
+  if (!cannotCheckUser(asked.error) || (await context.identity()).auth === undefined) return asked;
   return askWithoutUser(context, endpoint, timeoutMs);
 }
 

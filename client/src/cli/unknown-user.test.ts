@@ -15,6 +15,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { replica } from "../testing/client-harness.ts";
 import { wireError } from "../testing/fake-replica.ts";
+import { collect } from "./debug/collect.ts";
+import { Sampler } from "./top/sample.ts";
 
 const user = ["--user", "alice:secret"];
 
@@ -36,6 +38,20 @@ async function cutOffUrl(): Promise<string> {
       status: () => ({ header: { clusterId: 0xc1n }, role: Role.PRE_CANDIDATE }),
     });
   };
+  return serve(routes);
+}
+
+/** A replica that has no users, and refuses every login for this reason. */
+function withoutUsersUrl(reason: Reason): Promise<string> {
+  return serve((router) => {
+    router.service(AccessService, { login: () => Promise.reject(wireError(reason, Outcome.NOT_APPLIED)) });
+    router.service(MaintenanceService, {
+      status: () => ({ header: { clusterId: 0xc1n }, name: "without-users", role: Role.UNINITIALIZED }),
+    });
+  });
+}
+
+async function serve(routes: (router: ConnectRouter) => void): Promise<string> {
   const server = createServer(connectNodeAdapter({ routes }));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
@@ -45,6 +61,41 @@ async function cutOffUrl(): Promise<string> {
 test("status shows the state of a member that can't check the login", async () => {
   const run = await runCli(["--endpoints", await cutOffUrl(), ...user, "status", "--only"]);
   expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("pre-candidate") });
+});
+
+test.each([
+  ["has lost its store", Reason.NOT_READY],
+  ["is blank", Reason.NOT_INITIALIZED],
+  ["was removed", Reason.MEMBER_REMOVED],
+])("status with a password shows a replica that %s", async (_, reason) => {
+  const options = ["--endpoints", await withoutUsersUrl(reason), "--timeout", "1s", ...user];
+  const run = await runCli([...options, "status", "--only"]);
+  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("without-users") });
+});
+
+async function lostStoreOptions() {
+  return {
+    endpoints: [await withoutUsersUrl(Reason.NOT_READY)],
+    identity: { auth: { user: "alice", password: "secret" } },
+    peerTls: undefined,
+    memberUrl: (url: string) => url,
+  };
+}
+
+test("top with a password shows a member that has lost its store", async () => {
+  const options = await lostStoreOptions();
+  const endpoints = [(await replica()).url, ...options.endpoints];
+  const sampler = new Sampler({ ...options, endpoints }, 1_000);
+  onTestFinished(() => sampler.close());
+  await sampler.start(10_000);
+  expect(await sampler.sample()).toMatchObject([{}, { status: { name: "without-users" } }]);
+});
+
+test("debug with a password saves the status of a member that has lost its store", async () => {
+  const options = { ...(await lostStoreOptions()), peers: [], timeoutMs: 1_000, progress: () => {} };
+  expect((await collect(options)).files).toMatchObject([
+    { content: expect.stringContaining("without-users") },
+  ]);
 });
 
 test("status reports a wrong password although a member that can't check it has answered", async () => {

@@ -3,6 +3,7 @@ import { idText } from "../../bytes.ts";
 import { Client } from "../../client.ts";
 import { diagnose } from "../../diagnose.ts";
 import type { Member, MemberList, TlsOptions } from "../../types.ts";
+import { cannotCheckUser } from "../cannot-check-user.ts";
 import type { Identity } from "../context.ts";
 import { knownMembers } from "../known-members.ts";
 import { json } from "../output.ts";
@@ -141,6 +142,9 @@ async function statusOf(clientUrl: string, options: CollectOptions, problems: st
   try {
     return await withClient(clientUrl, options, (client) => client.status({ endpoint: clientUrl }));
   } catch (error) {
+    const { auth, ...anonymous } = options.identity;
+    if (auth !== undefined && cannotCheckUser(error))
+      return statusOf(clientUrl, { ...options, identity: anonymous }, problems);
     problems.push(`${clientUrl}: ${messageOf(error)}`);
     return undefined;
   }

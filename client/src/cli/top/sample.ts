@@ -52,7 +52,7 @@ export class Sampler {
    */
   async start(timeoutMs: number): Promise<void> {
     const beganMs = performance.now();
-    const client = this.#newClient(this.#endpoints, timeoutMs);
+    const client = newClient(this.#endpoints, timeoutMs, this.#identity);
     await this.#findMembers(client).finally(() => void client.close());
     this.#timeoutMs = Math.min(timeoutMs, Math.max(this.#timeoutMs, 2 * (performance.now() - beganMs)));
   }
@@ -106,12 +106,14 @@ export class Sampler {
   #client(urls: string): Client {
     const known = this.#clients.get(urls);
     if (known !== undefined) return known;
-    const client = this.#newClient(urls.split(","), this.#timeoutMs);
+    // Status and members need no user, and a member that has lost its store or its leader can't check one.
+    const { auth: _, ...anonymous } = this.#identity;
+    const client = newClient(urls.split(","), this.#timeoutMs, anonymous);
     this.#clients.set(urls, client);
     return client;
   }
+}
 
-  #newClient(endpoints: readonly string[], timeoutMs: number): Client {
-    return new Client({ endpoints, timeoutMs, discover: false, exactlyOnce: false, ...this.#identity });
-  }
+function newClient(endpoints: readonly string[], timeoutMs: number, identity: Identity): Client {
+  return new Client({ endpoints, timeoutMs, discover: false, exactlyOnce: false, ...identity });
 }
