@@ -16,10 +16,13 @@ import type { RestoreResult, SurvivorReport } from "@rstore/proto/backup/restore
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
+import { salvage } from "../salvage/salvage.ts";
 import { systemFiles } from "../storage/system/system-files.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
 import { toolNamed } from "./tools.ts";
+
+vi.mock("../salvage/salvage.ts", () => ({ salvage: vi.fn() }));
 
 const failed = (error: Error): never => {
   throw error;
@@ -171,6 +174,12 @@ test("a user without access to a directory is advised to be root, and not to tak
   onTestFinished(() => stat.mockRestore());
   await expect(inspect(old)).rejects.toThrow(advice(join(old, "superblock")));
   await expect(run("replaced", old, { recovered, memberId })).rejects.toThrow(advice(recovered));
+});
+
+test("a salvage without access to a directory asks only for the right to read it", async () => {
+  const denied = Object.assign(new Error("denied"), { code: "EACCES", path: "/data/store" });
+  vi.mocked(salvage).mockRejectedValueOnce(denied);
+  await expect(run("salvage", "/data", {})).rejects.toThrow(/\/data\/store: .* a user who may read there$/);
 });
 
 test("a mount point is refused with advice, and no copy stays beside it", async () => {

@@ -50,18 +50,19 @@ const tools: Readonly<Record<string, Tool>> = {
 /** Returns a job on data directories that no replica uses. Each reads standard input and returns JSON. */
 export function toolNamed(name: string): Tool | undefined {
   const tool = tools[name];
-  return tool && ((...given) => tool(...given).catch(throwWithAccessAdvice));
+  const right = name === "salvage" ? "read" : "write";
+  return tool && ((...given) => tool(...given).catch((error) => throwWithAccessAdvice(error, right)));
 }
 
 /**
  * The usual error for a missing permission advises `chown -R`. That suits a replica that starts, but not an administrator
  * who has run a restore without `sudo`.
  */
-function throwWithAccessAdvice(error: unknown): never {
+function throwWithAccessAdvice(error: unknown, right: "read" | "write"): never {
   const cause = error instanceof FatalError && error.reason === "directoryUnusable" ? error.cause : error;
   const { code, path } = (cause ?? {}) as NodeJS.ErrnoException;
   if (code !== "EACCES" || path === undefined) throw error;
-  throw new FatalError("directoryUnusable", noAccessTo(path), { cause });
+  throw new FatalError("directoryUnusable", noAccessTo(path, right), { cause });
 }
 
 async function readJson<T>(input: AsyncIterable<Uint8Array>): Promise<T> {
