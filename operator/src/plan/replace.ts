@@ -322,9 +322,22 @@ function explainHeld(view: View, slot: Slot): readonly Finding[] {
   return [trouble(`Pod${waiting}`, message)];
 }
 
+const nodesUnreadable =
+  "Members of lost nodes are not replaced, since the operator has no right to read nodes";
+
+/** Whether the node can't be read, and the process behaves as after its loss: it does not end, or finds no other node. */
+function mayWaitForLostNode({ input }: View, { node, replica, report, claim }: Slot): boolean {
+  if (node.state !== "unknown" || report.kind !== "silent") return false;
+  if (replica?.waiting === "Unschedulable") return claim !== undefined && claim.isUnbound !== true;
+  return replica?.deleting === true && input.now - report.since >= START_GRACE_SECONDS * 1_000;
+}
+
 /** An unreachable volume may be a network disk that waits for a node. Only a person can tell. */
 function explainSilence(view: View, slot: Slot): Finding {
   const finding = explainProcess(view, slot);
+  if (finding.reason !== "NodesUnreadable" && mayWaitForLostNode(view, slot)) {
+    return { ...finding, message: `${finding.message.replace(/\.$/, "")}. ${nodesUnreadable}` };
+  }
   const labels = slot.claim?.missingLabels;
   if (labels === undefined) return finding;
   const advice = `its volume needs a node with ${labels}: add one or, if the disk was lost with its node, delete the claim and the pod`;
@@ -337,15 +350,11 @@ function explainProcess(view: View, slot: Slot): Finding {
   const known =
     explainRejected(view, [slot.index]) ?? explainStuck(view, slot, view.voterAt(slot.index)?.name);
   if (known !== undefined) return known;
-  if (isStarting(view, slot)) return explainStart(view, slot);
+  if (isStarting(view, slot) && !mayWaitForLostNode(view, slot)) return explainStart(view, slot);
   const [held] = explainHeld(view, slot);
   if (held !== undefined) return held;
-  if (node.state === "unknown") {
-    return trouble(
-      "NodesUnreadable",
-      `${where} does not answer. Members of lost nodes are not replaced, since the operator has no right to read nodes`,
-    );
-  }
+  if (node.state === "unknown")
+    return trouble("NodesUnreadable", `${where} does not answer. ${nodesUnreadable}`);
   if (node.state === "unreachable" && claim?.attachableElsewhere === true) {
     const message = `the node of ${where} is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service`;
     return trouble("NodeUnreachable", message);

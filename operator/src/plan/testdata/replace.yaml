@@ -280,6 +280,55 @@ conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True NodesUnreadable: slot 1 does not answer. Members of lost nodes are not replaced, since the operator has no right to read nodes"
 ---
+title: "without the right to read nodes, a process that was evicted after a long silence is not said to start again"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 330, replica: deleting, node: unknown }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True NodesUnreadable: slot 1 does not answer. Members of lost nodes are not replaced, since the operator has no right to read nodes"
+---
+title: "without the right to read nodes, the condition names that right when a process does not end"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 900, replica: deleting, node: unknown }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True PodStuck: the process of slot 1 has not ended for ten minutes: see `kubectl describe pod store-1`. Members of lost nodes are not replaced, since the operator has no right to read nodes"
+---
+title: "without the right to read nodes, the condition names that right when a process finds no node"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 30, replica: Unschedulable, node: unknown }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True PodUnschedulable: the process of slot 1 is not running: Unschedulable. Members of lost nodes are not replaced, since the operator has no right to read nodes"
+---
+title: "without the right to read nodes, a process that has just begun to end is an ordinary restart"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 5, replica: deleting, node: unknown }
+    - { says: member c }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True MemberStarting: the process of slot 1 is ending, and then starts again"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
 title: "no claim is deleted in a joint configuration"
 given:
   configuration: { voters: a b c, outgoing: d, dead: b }
