@@ -1,7 +1,7 @@
 import { libraryMetrics } from "@rstore/proto/program/library-metrics";
 import type { CountedDefinition, ScrapedDefinition } from "@rstore/proto/program/metric-definition";
 import { collectDefaultMetrics, type Metric, Registry } from "prom-client";
-import { writeFailureReasons } from "./metrics/definitions/consensus.ts";
+import { refusalReasons, writeFailureReasons } from "./metrics/definitions/consensus.ts";
 import {
   apiCounted,
   apiScraped,
@@ -74,7 +74,8 @@ export class Metrics {
 
   /** `reason` is a name of rstore.v1.Reason. */
   proposalFailed(reason: string, count = 1): void {
-    const known = writeFailureReasons.find((candidate) => candidate === reason) ?? "other";
+    const shared = refusalReasons.has(reason) ? "refused" : "other";
+    const known = writeFailureReasons.find((candidate) => candidate === reason) ?? shared;
     this.api.proposalsFailed.labels({ reason: known }).increment(count);
   }
 

@@ -198,6 +198,18 @@ describe("the metrics of the client port", () => {
     expect(await harness.scrape()).toContain('rstore_raft_proposals_failed_total{reason="no-quorum"} 2\n');
   });
 
+  it("don't count mistakes of callers as `other`, for which an alert blames the store", async () => {
+    const access = ["unauthenticated", "permission-denied", "access-refused"] as const;
+    const state = ["lease-not-found", "lease-exists", "session-not-found", "key-not-found"] as const;
+    for (const reason of [...access, ...state, "unsupported-version"] as const) {
+      harness.api.write = async () => [{ type: "failed", error: new ReplicaError(reason, "refused") }];
+      await fetch(`${harness.baseUrl}/key/a`, { method: "PUT", body: "1" });
+    }
+    const page = await harness.scrape();
+    expect(page).toContain('rstore_raft_proposals_failed_total{reason="other"} 0\n');
+    expect(page).toContain('rstore_raft_proposals_failed_total{reason="refused"} 8\n');
+  });
+
   it("include from the start the series of failed calls for keys, and no others", async () => {
     const page = await harness.scrape();
     const codesOf = (method: string) =>

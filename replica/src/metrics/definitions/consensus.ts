@@ -195,8 +195,21 @@ export const writeFailureReasons = [
   "shutting-down",
   "not-ready",
   "internal",
+  "refused",
   "other",
 ] as const;
+
+/** Mistakes of callers that share the label `refused`. Alerts blame the store for `other`. */
+export const refusalReasons: ReadonlySet<string> = new Set([
+  "unauthenticated",
+  "permission-denied",
+  "access-refused",
+  "lease-not-found",
+  "lease-exists",
+  "session-not-found",
+  "key-not-found",
+  "unsupported-version",
+]);
 
 const commitBucketsSeconds = [
   0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30,
