@@ -98,7 +98,7 @@ export const apiCounted = {
   },
   proposalsFailed: {
     name: "rstore_raft_proposals_failed_total",
-    help: "Writes of this replica's clients that failed, by reason. outcome-unknown: they may have been applied. refused: another mistake of the caller, such as a missing right or a lease that has ended.",
+    help: "Writes of this replica's clients that failed, by reason. outcome-unknown: they may have been applied. refused: another mistake of the caller, such as a missing login.",
     type: "counter",
     labels: { reason: writeFailureReasons },
   },
