@@ -83,7 +83,7 @@ export interface TableEngine {
   /**
    * Commits the changes that `write` makes, in order, as one transaction. Settles when it is durable or has failed.
    * `write` is called at once, reads the state before the transaction, and must not throw. Only one batch may be in
-   * progress.
+   * progress. It should not change a key that it has put: with a large value, lmdb-js may then save a wrong free list (ADR 2).
    */
   batch(write: () => void): Promise<void>;
   /** A view at the newest commit, which does not change while it is open. */

@@ -60,7 +60,7 @@ test(
           for (const batch of script) {
             for (const [key, value] of batch) value === null ? model.delete(key) : model.set(key, value);
             const write = (): void => {
-              for (const [key, value] of batch) {
+              for (const [key, value] of new Map(batch)) {
                 if (value === null) table.remove(bytes(key));
                 else table.put(bytes(key), Buffer.from(value));
               }
@@ -95,11 +95,13 @@ test(
     const table = engine.table("one");
     const key = (i: number): Buffer => bytes(String(i).padStart(4, "0"));
     for (let end = 50; end <= 1000; end += 50) {
-      const write = (): void => {
+      const extend = (): void => {
         for (let i = end - 50; i < end; i += 1) table.put(key(i), key(i));
+      };
+      const trim = (): void => {
         for (let i = end - 80; i < end - 30; i += 1) table.remove(key(i));
       };
-      harness.must(() => engine.batch(write));
+      for (const write of [extend, trim]) harness.must(() => engine.batch(write));
       const expected = Array.from({ length: 30 }, (_, i) => `${key(end - 30 + i)}`);
       expect([...table.range({})].map(([found]) => `${found}`)).toEqual(expected);
       expect([table.entryCount, table.get(key(end - 31)), `${table.get(key(end - 1))}`]).toEqual([
@@ -242,5 +244,17 @@ test(
     first.isOver = true;
     second.lockDirectory("/data/lock", "/data")();
     second.lockDirectory("/data/lock", "/data");
+  }),
+);
+
+test(
+  "a batch must not change a key that it has put",
+  inWorld(() => {
+    const { engine } = openEmpty(1);
+    const write = (): void => {
+      engine.table("one").put(bytes("a"), bytes("1"));
+      engine.table("one").remove(bytes("a"));
+    };
+    expect(() => engine.batch(write)).toThrow("changes a key of one that it has put");
   }),
 );

@@ -82,6 +82,7 @@ export class SimTableEngine implements TableEngine {
     this.#writing = changes;
     write();
     this.#writing = undefined;
+    expectSinglePuts(changes);
     this.#committing = true;
     const captured = file.beginFlush();
     const commit = (): void => {
@@ -197,6 +198,16 @@ class SimEngineTable implements EngineTable {
 
 export function transferUs(bytes: number): number {
   return Math.floor((bytes * transferUsPerMiB) / 1024 ** 2);
+}
+
+/** lmdb-js may save a wrong free list if a transaction replaces or removes a large value that it has put (ADR 2). */
+function expectSinglePuts(changes: readonly TableChange[]): void {
+  const put = new Set<string>();
+  for (const { table, key, value } of changes) {
+    const name = `${table}/${key?.toString("latin1")}`;
+    if (put.has(name)) throw new Error(`a batch changes a key of ${table} that it has put`);
+    if (value !== undefined) put.add(name);
+  }
 }
 
 function bytesOf(changes: readonly TableChange[]): number {
