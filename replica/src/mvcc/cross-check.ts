@@ -60,6 +60,12 @@ export class CrossCheck {
     return { kind: "passed" };
   }
 
+  /** Describes the damage if the counters are outdated. A start must ask before it applies entries, which would hide the damage. */
+  checkCounters(): string | undefined {
+    const [newest] = this.#records.overlay.scan("rev", { start: NO_BYTES, end: undefined, reverse: true });
+    return newest && checkRevision(decodeRevKey(newest[0]).main, this.#counters());
+  }
+
   /** Must be called before a key is deleted, because the pass may not have reached it yet. */
   deleting(key: Uint8Array, state: KeyState): void {
     if (tables[this.#table] === "cur" && compareBytes(key, this.#start) >= 0) this.#count(state);
@@ -79,9 +85,9 @@ export class CrossCheck {
   }
 
   #checkEvent({ main, sub }: Revision, record: Uint8Array, counters: StoreCounters): string | undefined {
-    const { revision, compacted } = counters;
-    // With outdated counters, the entries of this change would be applied a second time.
-    if (main > revision) return `it has a change of revision ${main}, but its counter is at ${revision}`;
+    const outdated = checkRevision(main, counters);
+    if (outdated !== undefined) return outdated;
+    const { compacted } = counters;
     const newest = this.#records.newestState(eventKey(record));
     // A snapshot of etcd may lack a tombstone. The value before it then outlives its key on every member, and is no damage.
     const needsKey = main > compacted || this.#pass!.unseenKeys > 0;
@@ -92,4 +98,11 @@ export class CrossCheck {
     const isKept = previousMain > compacted || (main > compacted && version !== 1);
     return isKept ? this.#checkExists({ main: previousMain, sub: previousSub }) : undefined;
   }
+}
+
+/** With outdated counters, the entries of this change would be applied a second time. */
+function checkRevision(main: number, { revision }: StoreCounters): string | undefined {
+  return main > revision
+    ? `it has a change of revision ${main}, but its counter is at ${revision}`
+    : undefined;
 }

@@ -71,7 +71,7 @@ export class Survivor {
   #verifyStore(): void {
     const { store } = this.#directory;
     // Reading verifies the checksums. The cross-check reads the other tables.
-    for (const _ of store.scan("meta", { start: new Uint8Array(), end: undefined }));
+    store.checkMetaStep({ maxRecords: Infinity, maxBytes: Infinity });
     const check = this.applier.store.crossCheck.step(() => false);
     if (check.kind === "damaged") throw store.damaged(check.what);
   }

@@ -49,7 +49,7 @@ export class StateMachine {
   #load(): Applier {
     const { store, clusterId, logLastIndex, comparedFromTerm, limits } = this.#parts;
     const { deleteStepMaxKeys } = limits;
-    return new Applier({
+    const applier = new Applier({
       backend: store,
       clusterId,
       decodeConfiguration,
@@ -57,6 +57,9 @@ export class StateMachine {
       comparedFromTerm,
       deleteStepMaxKeys,
     });
+    const damage = applier.store.crossCheck.checkCounters();
+    if (damage !== undefined) throw store.damaged(damage);
+    return applier;
   }
 
   /** Called after the installation of a snapshot has replaced the store. */

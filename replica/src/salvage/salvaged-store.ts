@@ -1,7 +1,7 @@
 import { NO_BYTES } from "../mvcc/bytes.ts";
 import { decodeEvent, decodeRevKey, type EventRecord } from "../mvcc/records.ts";
 import type { KvReader, ScanOptions, Table } from "../storage/kv-backend.types.ts";
-import { verifiedValue } from "../storage/store-backend.ts";
+import { verifiedValue } from "../storage/record-checksum.ts";
 import type { DamagedLmdb } from "./damaged-lmdb.ts";
 import { judgeKey, type Verdict } from "./judge-key.ts";
 import { type Evidence, NO_REVISION, type RecordIndex } from "./record-index.ts";

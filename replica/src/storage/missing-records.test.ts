@@ -1,33 +1,29 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import type { FatalError } from "../errors.ts";
 import { checkDataFile } from "./system/lmdb-file.ts";
-import { openTest, put, removeFolder, seed, temporaryFolder } from "./testing/fixtures.ts";
+import { put, seed } from "./testing/fixtures.ts";
 import { hideRecord, misdirectLookups } from "./testing/hide-record.ts";
 import { leakPage } from "./testing/leak-page.ts";
+import { useTestFolder } from "./testing/use-test-folder.ts";
 
 const pageBytes = 4096;
+const { at, open } = useTestFolder();
 const row = (i: number) => put(`row ${1000 + i}`, `value of ${1000 + i}`.padEnd(200), "idx");
 
-let folder: string;
 let file: string;
 
 beforeEach(async () => {
-  folder = temporaryFolder();
-  file = join(folder, "store", "data.mdb");
-  const directory = await openTest(folder);
+  file = at("store", "data.mdb");
+  const directory = await open();
   await seed(directory, 5, 5);
   await directory.store.commit(Array.from({ length: 200 }, (_, i) => row(i)));
   await directory.close();
 });
 
-afterEach(() => removeFolder(folder));
-
 async function openForTest() {
   const fatal: FatalError[] = [];
-  const directory = await openTest(folder, { fatal });
-  onTestFinished(() => directory.close());
+  const directory = await open(at(), { fatal });
   return { directory, fatal };
 }
 
@@ -55,7 +51,7 @@ test.each([
 
 test("a recovery refuses a store that has fewer records than LMDB has counted (B7)", async () => {
   hideRecord(file, "row 1");
-  await expect(openTest(folder, { keepsDamaged: true })).rejects.toThrow(/has \d+ records instead of 200/);
+  await expect(open(at(), { keepsDamaged: true })).rejects.toThrow(/has \d+ records instead of 200/);
 });
 
 test("commits during a copy record by record don't count as damage", async () => {

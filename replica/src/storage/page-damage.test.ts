@@ -1,33 +1,26 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import type { KvWrite } from "./kv-backend.types.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import { checkDataFile, decodeMeta } from "./system/lmdb-file.ts";
 import { readNodes } from "./system/lmdb-page.ts";
 import { systemMachine } from "./system/system-machine.ts";
-import { openTest, put, removeFolder, seed, type TestOptions, temporaryFolder } from "./testing/fixtures.ts";
-import type { DataDirectory } from "./types.ts";
+import { put, seed } from "./testing/fixtures.ts";
+import { useTestFolder } from "./testing/use-test-folder.ts";
 
 const pageBytes = 4096;
+const { at, open } = useTestFolder();
 
 let layout: Layout;
 
 beforeEach(async () => {
-  layout = layoutOf(temporaryFolder());
-  const directory = await openTest(layout.directory);
+  layout = layoutOf(at());
+  const directory = await open();
   await seed(directory, 5, 5);
   await directory.store.commit([put("small", "a value", "idx"), put("other", "large".padEnd(9000), "idx")]);
   await directory.close();
 });
-
-afterEach(() => removeFolder(layout.directory));
-
-async function openForTest(options: TestOptions = {}): Promise<DataDirectory> {
-  const directory = await openTest(layout.directory, options);
-  onTestFinished(() => directory.close());
-  return directory;
-}
 
 /** Returns an offset in the file. */
 type Place = (file: Buffer) => number;
@@ -52,7 +45,7 @@ test.each<[string, Place, number, string]>([
 ])("after two crashes, a start finds a flipped bit in the %s (B7)", async (_, place, mask, what) => {
   flip(place, mask);
   writeFileSync(layout.startsMark, "2");
-  expect((await openForTest()).notes).toEqual([expect.stringContaining(what)]);
+  expect((await open()).notes).toEqual([expect.stringContaining(what)]);
 });
 
 test("after two crashes, a start finds a page that is listed as free twice (B7)", async () => {
@@ -65,22 +58,22 @@ test("after two crashes, a start finds a page that is listed as free twice (B7)"
   list.copy(list, 16, 8, 16);
   writeFileSync(layout.storeFile, file);
   writeFileSync(layout.startsMark, "2");
-  expect((await openForTest()).notes).toEqual([expect.stringContaining("listed as free twice")]);
+  expect((await open()).notes).toEqual([expect.stringContaining("listed as free twice")]);
 });
 
 test("a recovery reads a store whose damage only harms writes", async () => {
   flip(inPageOf("small", 12), 1);
-  const { store } = await openForTest({ keepsDamaged: true });
+  const { store } = await open(at(), { keepsDamaged: true });
   expect(`${store.get("idx", Buffer.from("small"))}`).toBe("a value");
 });
 
 test("a flipped bit in the number of pages is reported as damage, not as a lack of memory (B7)", async () => {
   for (const page of [0, 1]) flip(() => page * pageBytes + 149, 0x80);
-  expect((await openForTest()).notes).toEqual([expect.stringContaining("much smaller than its meta page")]);
+  expect((await open()).notes).toEqual([expect.stringContaining("much smaller than its meta page")]);
 });
 
 test("a scrub resets the count of crashes only after a commit has succeeded", async () => {
-  const { store } = await openForTest();
+  const { store } = await open();
   const remove = vi.spyOn(systemMachine.files, "remove");
   onTestFinished(() => remove.mockRestore());
   const scrub = (): void => {
@@ -95,7 +88,7 @@ test("a scrub resets the count of crashes only after a commit has succeeded", as
 
 test("a file is intact after each commit that splits, merges and frees pages", async () => {
   const random = new SeededRandom(1);
-  const { store, snapshots } = await openForTest();
+  const { store, snapshots } = await open();
   for (let commit = 0; commit < 30; commit++) {
     const deletedPercent = random.below(100);
     const change = (): KvWrite => {

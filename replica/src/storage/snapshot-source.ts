@@ -89,7 +89,7 @@ export class LocalSnapshots implements SnapshotSource {
       await this.#copy(environment, file);
       this.#proceed();
       step("snapshot: copied");
-      const meta = await readStoreMeta(this.#context, file);
+      const meta = await readStoreMeta(this.#context, file, (copy) => this.#verifyMeta(copy));
       assert(meta, "a snapshot of a store to which nothing was applied");
       const description: SnapshotDescription = {
         snapshotId,
@@ -143,14 +143,21 @@ export class LocalSnapshots implements SnapshotSource {
    * (B7).
    */
   async #verify(environment: Environment): Promise<void> {
-    const { after = systemAfter } = this.#context.options;
     const store = new StoreBackend(environment, { onScrubbed: () => undefined });
     // Lookups are not needed, because `#verifyCopy` checks the branch pages.
     const scrub = new Scrub((table, start) => store.scan(table, { start, end: undefined }));
-    while (!scrub.step(verifiedAtOnce).passed) {
-      await new Promise<void>((resolve) => void after(1, resolve));
-      this.#proceed();
-    }
+    while (!scrub.step(verifiedAtOnce).passed) await this.#pause();
+  }
+
+  /** Finds outdated users and leases. Only the snapshot fails: the store's own background check reports its damage. */
+  async #verifyMeta(copy: StoreBackend): Promise<void> {
+    while (!copy.checkMetaStep(verifiedAtOnce)) await this.#pause();
+  }
+
+  async #pause(): Promise<void> {
+    const { after = systemAfter } = this.#context.options;
+    await new Promise<void>((resolve) => void after(1, resolve));
+    this.#proceed();
   }
 
   /** Counts the records in the copy, because the store keeps changing. A record that the store has lost is missing there, too. */
@@ -274,11 +281,17 @@ export function metadataOf({ options }: OpenContext, meta: StoreMeta): SnapshotM
 }
 
 /** Reads the state record of a copy of the store, which must have been checked. */
-export async function readStoreMeta(context: OpenContext, file: string): Promise<StoreMeta | undefined> {
+export async function readStoreMeta(
+  context: OpenContext,
+  file: string,
+  verify?: (copy: StoreBackend) => Promise<void>,
+): Promise<StoreMeta | undefined> {
   let environment: Environment | undefined;
   try {
     environment = openEnvironment(context, "copy", file);
-    return new StoreBackend(environment, { onScrubbed: () => undefined }).meta();
+    const copy = new StoreBackend(environment, { onScrubbed: () => undefined });
+    await verify?.(copy);
+    return copy.meta();
   } catch (cause) {
     if (!isStoreDamage(cause)) throw cause;
     const message = `the snapshot cannot be used: ${(cause as Error).message}`;

@@ -1,29 +1,19 @@
-import { crc32 } from "node:zlib";
 import { assert } from "../assert.ts";
 import { FatalError } from "../errors.ts";
 import { type Environment, keyMaxBytes, transactionMaxOperations } from "./environment.ts";
 import type { KvWrite, ScanOptions, Table } from "./kv-backend.types.ts";
 import type { EngineTable } from "./machine.types.ts";
 import { MetaCheck } from "./meta-check.ts";
+import { checksumBytes, checksumOf, verifiedValue } from "./record-checksum.ts";
 import { Scrub } from "./scrub.ts";
 import { appliedKey, decodeStoreMeta, type StoreMeta } from "./store-meta.ts";
 import type { DurableStore, ScrubLimits, ScrubProgress, StorageUsage } from "./types.ts";
 
 export const tables: readonly Table[] = ["meta", "rev", "cur", "idx"];
 
-/** Each record begins with a crc32 of its table, key and value. */
-const checksumBytes = 4;
-
 /** Records of one commit share memory blocks. Each block is twice as large as the previous one, up to a limit. */
 const firstBlockBytes = 4 * 1024;
 const blockMaxBytes = 256 * 1024;
-
-const tableSeeds: Record<Table, number> = {
-  meta: crc32("meta"),
-  rev: crc32("rev"),
-  cur: crc32("cur"),
-  idx: crc32("idx"),
-};
 
 export interface StoreBackendOptions {
   /**
@@ -136,10 +126,11 @@ export class StoreBackend implements DurableStore {
     return done;
   }
 
-  async #write(prepared: readonly KvWrite[]): Promise<void> {
+  async #write(prepared: KvWrite[]): Promise<void> {
     if (this.#postponedCheck) this.checkMetaStep(this.#postponedCheck);
-    this.#metaCheck.beforeCommit(prepared);
     this.#isCommitting = true;
+    const sum = this.#metaCheck.beforeCommit(metaWritesOf(prepared));
+    if (sum) prepared.push(...prepare([sum]));
     const environment = this.#environment;
     await this.#beginFreeList(environment);
     const engineTables = tablesOf(environment);
@@ -209,15 +200,14 @@ function tablesOf(environment: Environment): Tables {
   return Object.fromEntries(tables.map((name) => [name, environment.table(name)])) as Tables;
 }
 
-/** The value in a stored record; undefined if the record is damaged or belongs to another table. */
-export function verifiedValue(table: Table, key: Uint8Array, record: Buffer): Buffer | undefined {
-  if (record.byteLength < checksumBytes) return undefined;
-  const value = record.subarray(checksumBytes);
-  return record.readUInt32LE(0) === checksumOf(table, key, value) ? value : undefined;
-}
-
-function checksumOf(table: Table, key: Uint8Array, value: Uint8Array): number {
-  return crc32(value, crc32(key, tableSeeds[table]));
+/** The last prepared write of each key in `meta`, without its checksum. */
+function metaWritesOf(prepared: readonly KvWrite[]): Iterable<KvWrite> {
+  const writes = new Map<string, KvWrite>();
+  for (const { table, key, value } of prepared) {
+    if (table === "meta")
+      writes.set(Buffer.from(key).toString("latin1"), { table, key, value: value?.subarray(checksumBytes) });
+  }
+  return writes.values();
 }
 
 /**

@@ -74,7 +74,7 @@ export interface DurableStore extends KvBackend {
   /** Verifies the next records. Throws FatalError corruptStore on damage. */
   scrubStep(limits: ScrubLimits): ScrubProgress;
   /**
-   * Continues the search for missing records of `meta`, and returns whether a pass is complete. During a commit, the step is
+   * Continues the search for missing and outdated records of `meta`, and returns whether a pass is complete. During a commit, the step is
    * postponed until the next commit begins. Throws FatalError corruptStore on damage.
    */
   checkMetaStep(limits: ScrubLimits): boolean;

@@ -1,7 +1,7 @@
 import { closeSync, fdatasyncSync, fstatSync, openSync, readSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import type { FileCheck, FileCheckOptions } from "../machine.types.ts";
-import type { PageFile, TreeRoot } from "./lmdb-page.ts";
+import { noPage, type PageFile, type TreeRoot, transactionOf } from "./lmdb-page.ts";
 import { findTreeDamage } from "./lmdb-tree.ts";
 
 /*
@@ -63,8 +63,8 @@ function newestMeta(file: number): MetaPage | undefined {
 
 /**
  * Flushes a data file, so that its contents are durable before anything relies on them, and checks it before it is
- * mapped. An intact file may be shorter than its meta page states if its last pages are free. In that case, or with
- * `walk`, all trees are searched for missing or damaged pages. Probes are answered meanwhile.
+ * mapped. An intact file may be shorter than its meta page states if its last pages are free. In that case, with an
+ * outdated root, or with `walk`, all trees are searched for missing or damaged pages. Probes are answered meanwhile.
  */
 export async function checkDataFile(path: string, options: FileCheckOptions): Promise<FileCheck> {
   let file: number;
@@ -83,14 +83,25 @@ export async function checkDataFile(path: string, options: FileCheckOptions): Pr
     const unwrittenBytes = Number(meta.lastPage + 1n) * meta.pageBytes - size;
     if (unwrittenBytes > UNWRITTEN_MAX_BYTES)
       return { kind: "damaged", what: "the data file is much smaller than its meta page states" };
-    if (unwrittenBytes <= 0 && !options.walk) return { kind: "good" };
     const transaction = options.isOnlyRead === true ? undefined : meta.transaction;
     const pages = { ...pagesOf(file, size, meta), transaction };
+    if (unwrittenBytes <= 0 && !options.walk && hasCurrentRoots(pages, meta)) return { kind: "good" };
     const what = await inSteps(findTreeDamage(pages, meta.trees), options.proceed);
     return what === undefined ? { kind: "good" } : { kind: "damaged", what };
   } finally {
     closeSync(file);
   }
+}
+
+/**
+ * Every commit writes the roots of both trees. After a lost write of one, LMDB would read old tables, or reuse pages that are in
+ * use (B7). A compacted copy has no free list until its first commit, and all its pages have the transaction 1.
+ */
+function hasCurrentRoots(file: PageFile, { trees, transaction }: MetaPage): boolean {
+  const isCurrent = (page: bigint): boolean =>
+    file.has(page, 1n) && transactionOf(file.read(page)) === transaction;
+  const [free, names] = trees;
+  return free.root === noPage || (isCurrent(free.root) && isCurrent(names.root));
 }
 
 async function inSteps<T>(walk: Generator<undefined, T>, proceed?: () => void): Promise<T> {

@@ -66,6 +66,7 @@ export function appliedWrites(
   term: number,
   clusterId: bigint,
   writes: KvWrite[] = [],
+  clusterVersion = 0,
 ): KvWrite[] {
   const value = encodeStoreMeta({
     appliedIndex: BigInt(index),
@@ -73,7 +74,7 @@ export function appliedWrites(
     configurationIndex: 1n,
     configuration: encodeConfiguration([1n, 2n, 3n]),
     clusterId,
-    clusterVersion: 0,
+    clusterVersion,
   });
   return [{ table: "meta", key: appliedKey, value }, ...writes];
 }
