@@ -31,7 +31,7 @@ export const storageMutations: readonly Mutation[] = [
     name: "skips-the-checksum-of-the-store",
     themes: ["damage"],
     faults: ["B7"],
-    file: "storage/store-backend.ts",
+    file: "storage/record-checksum.ts",
     search: "return record.readUInt32LE(0) === checksumOf(table, key, value) ? value : undefined;",
     replace: "return value;",
   },
