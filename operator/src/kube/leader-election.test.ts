@@ -38,6 +38,10 @@ function candidate(identity: string, of: FakeKubeClient = client): Candidate {
 
 const lease = () => [...client.objects.values()][0] as V1Lease;
 
+async function giveLeaseTo(holderIdentity: string): Promise<void> {
+  await client.replace({ ...lease(), spec: { ...lease().spec, holderIdentity } });
+}
+
 describe("leader election (E17)", () => {
   it("has a second leader only after the lease has expired", async () => {
     const a = candidate("a");
@@ -189,10 +193,51 @@ describe("leader election (E17)", () => {
     a.election.start();
     await clock.advance(1);
     await a.election.stop();
+    // The API server refuses a duration of 0.
+    expect(lease().spec?.leaseDurationSeconds).toBeGreaterThan(0);
     const b = candidate("b");
     b.election.start();
     await clock.advance(1);
     expect(b.events).toEqual(["started"]);
+  });
+
+  it("releases a lease that it acquires while it stops", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await a.election.stop();
+    const b = candidate("b");
+    b.election.start();
+    await clock.advance(1);
+    expect([a.events, b.events]).toEqual([[], ["started"]]);
+  });
+
+  it("does not release a lease that another process has taken", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await clock.advance(1);
+    await giveLeaseTo("b");
+    await a.election.stop();
+    expect(lease().spec?.holderIdentity).toBe("b");
+  });
+
+  it("stops leading at the first renewal after another process has taken the lease", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await clock.advance(1);
+    await giveLeaseTo("b");
+    await clock.advance(2000);
+    expect(a.election.leads).toBe(false);
+    expect(a.events).toEqual(["started", "lost: b holds the lease"]);
+  });
+
+  it("counts changes of the holder, but not renewals", async () => {
+    for (const [leaseTransitions, holderIdentity] of ["a", "b", "c"].entries()) {
+      const { election } = candidate(holderIdentity);
+      election.start();
+      await clock.advance(5000);
+      expect(lease().spec).toMatchObject({ holderIdentity, leaseTransitions });
+      await election.stop();
+    }
   });
 
   it("refuses durations with which two processes could lead", () => {

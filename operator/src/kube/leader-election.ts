@@ -44,6 +44,8 @@ export class LeaderElection {
   #cancel: () => void = () => {};
   #cancelDeadline: () => void = () => {};
   #stopped = false;
+  /** A running call got the lease after the election had stopped. */
+  #acquiredLate = false;
   #attempt: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderElectionOptions) {
@@ -68,7 +70,7 @@ export class LeaderElection {
     this.#cancel();
     await this.#atMost(this.#attempt);
     this.#cancelDeadline();
-    if (!this.#leads) return;
+    if (!this.#leads && !this.#acquiredLate) return;
     this.#leads = false;
     await this.#atMost(this.#release());
   }
@@ -113,7 +115,10 @@ export class LeaderElection {
   }
 
   #renewed(atMs: number): void {
-    if (this.#stopped) return;
+    if (this.#stopped) {
+      this.#acquiredLate = true;
+      return;
+    }
     const { clock, renewDeadlineMs, started } = this.#options;
     this.#cancelDeadline();
     this.#leadsUntilMs = atMs + renewDeadlineMs;
