@@ -22,13 +22,15 @@ function filledStore(): Store {
   return store;
 }
 
-it("counts few keys twice when a client requests each page from another member", async () => {
+it("reads each key once, and counts few twice, when a client requests each page from another member", async () => {
   const store = filledStore();
   const { revision } = store;
   let counted = 0;
+  let loaded = 0;
   const rangeStep = (query: RangeQuery): RangeStep => {
     const step = store.rangeStep(query) as RangeStep;
     if (query.countOnly) counted += step.count;
+    loaded += step.keyValues.length;
     return step;
   };
   const members = Array.from({ length: MEMBERS }, () => new RangeCounts());
@@ -49,6 +51,7 @@ it("counts few keys twice when a client requests each page from another member",
     expect(compareBytes(last, start)).toBe(1);
     start = keyAfter(last);
   }
+  expect(loaded).toBe(KEYS);
   expect(counted).toBeLessThan(2 * MEMBERS * KEYS);
   counted = 0;
   expect(await page(members[0]!, NO_BYTES)).toMatchObject({ count: KEYS });

@@ -109,6 +109,12 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     stream.close();
   });
 
+  it("skips the ids that the caller has chosen when it assigns one", async () => {
+    const stream = new WatchStream(etcd, create("a", { watchId: 1n }), create("b"), create("c"));
+    await stream.expect("1 created", "0 created", "2 created");
+    stream.close();
+  });
+
   it("takes ids of 64 bits for watches", async () => {
     const ids = [2n ** 60n, 2n ** 60n + 1n];
     const stream = new WatchStream(etcd, ...ids.map((watchId, at) => create("ab"[at]!, { watchId })));

@@ -1,6 +1,8 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { until } from "../rpc/rpc-harness.ts";
+import { ReplicaError } from "../runtime/replica-api.ts";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
+import { KvCalls } from "./kv-calls.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
@@ -52,6 +54,14 @@ it("the key is deleted when all calls with its lease are cancelled", async () =>
   const calls = [await wait("cancelled", lease), await wait("cancelled", lease)];
   for (const { cancel } of calls) cancel();
   await until(async () => (await queueOf("cancelled")).length === 1, "only the holder is left");
+});
+
+it("a campaign that fails after it has put its key leaves the queue", async () => {
+  const range = vi.spyOn(KvCalls.prototype, "range");
+  onTestFinished(() => range.mockRestore());
+  range.mockRejectedValueOnce(new ReplicaError("not-ready", "the read failed"));
+  await expect(etcd.election.campaign({ name: bytes("failed") })).rejects.toThrow();
+  expect(await queueOf("failed")).toEqual([]);
 });
 
 it("a call that gets a lock takes its key back from a call that arrived late", async () => {

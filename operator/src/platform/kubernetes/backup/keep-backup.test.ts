@@ -95,12 +95,22 @@ it("the pod has the nodes and the priority of the replicas, but not their affini
   };
   const apart = { topologyKey: "kubernetes.io/hostname", labelSelector: {} };
   const podAntiAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [apart] };
-  const scheduling = { affinity: { nodeAffinity, podAntiAffinity }, priorityClassName: "high" };
+  const nodeSelector = { disk: "fast" };
+  const scheduling = { affinity: { nodeAffinity, podAntiAffinity }, nodeSelector, priorityClassName: "high" };
   const store = storeFrom({ ...resource, spec: { backup, scheduling } as never });
   const { template } = buildPodTemplate(store, "rstore-replica:1");
   const { spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
   expect(spec!.affinity).toEqual({ nodeAffinity });
+  expect(spec!.nodeSelector).toEqual(nodeSelector);
   expect(spec!.priorityClassName).toBe("high");
+});
+
+it("the pod pulls its image with the secrets and the policy of the replicas", () => {
+  const imagePullSecrets = [{ name: "registry" }];
+  const store = storeFrom({ ...resource, spec: { backup, imagePullSecrets, imagePullPolicy: "Always" } });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  const { spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
+  expect(spec).toMatchObject({ imagePullSecrets, containers: [{ imagePullPolicy: "Always" }] });
 });
 
 it("kubectl enters the container for backups, also if a sidecar is injected before it", () => {

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { SoloMember } from "./solo-member.ts";
+
+test("a leader refuses a transfer to a learner, and still accepts proposals", () => {
+  const solo = SoloMember.born([1n, 2n], [3n]);
+  solo.lead([2n]);
+  expect(solo.node.transferLeadership(3n)).toEqual({ ok: false, reason: "not-a-voter" });
+  expect(solo.node.propose(Buffer.from("x"))).toMatchObject({ ok: true });
+});
+
+test("a learner ignores a request to campaign", () => {
+  const solo = SoloMember.born([2n, 3n], [1n]);
+  solo.append(2n, 1n, [1n, 1n], []);
+  solo.drain();
+  solo.node.step({ type: "TimeoutNow", from: 2n, to: 1n, term: 1n });
+  expect(solo.drain()).toEqual([]);
+  expect(solo.node.status()).toMatchObject({ role: "follower", term: 1n });
+});
