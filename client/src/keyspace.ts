@@ -3,6 +3,7 @@ import { jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
 import { countField, invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
+import { checkRange } from "./check-range.ts";
 import { deletePages } from "./delete-pages.ts";
 import { RstoreError } from "./errors.ts";
 import { type KeyScope, ownBytes } from "./key-scope.ts";
@@ -142,13 +143,15 @@ export class Keyspace {
   /** Reads one page of keys, in order. */
   async range(options: RangeOptions = {}): Promise<RangeResult> {
     checkRangeNames(options);
-    const response = await this.#calls.unary(KvService.method.range, rangeRequest(this.#scope, options), {
+    const request = rangeRequest(this.#scope, options);
+    const response = await this.#calls.unary(KvService.method.range, request, {
       ...options,
       write: false,
       mayBeLarge: true,
       pick: this.#calls.pickRead(options),
       header: ({ header }) => header,
     });
+    checkRange(request, response.keyValues);
     return rangeResult(response, this.#cut);
   }
 

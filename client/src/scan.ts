@@ -2,6 +2,7 @@ import { KvService, type RangeRequest, type RangeResponse } from "@rstore/proto/
 import { AttemptError } from "./attempt-error.ts";
 import { keyAfter, mapKeyFrom, prefixEnd } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
+import { checkRange } from "./check-range.ts";
 import type { KeyScope } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
@@ -59,6 +60,7 @@ export function scanRange(
     for await (const response of withinSilence(answers(calls, attempt, range), silenceMaxMs, silent)) {
       attempt.heard();
       cluster.expect(response.header?.clusterId ?? 0n);
+      checkRange(range, response.keyValues);
       onRead?.(response.revision);
       range.revision = response.revision;
       for (const wire of response.keyValues) {
