@@ -86,6 +86,8 @@ export class Mover {
         await acceptShard(target, shard, epoch);
       }
       await changeState(source, shard, ["open", epoch - 1], ["closed", epoch]);
+      // The check after the copy is not enough: the source may get its data back just before that one.
+      await this.#checkSource(from, shard, epoch);
       // Nobody can change the keys in the source any more.
       for await (const { keyValues } of source.rangePages({ prefix: `keys/${shard}/` })) {
         const compares = [hasState(shard, "arriving", epoch)];
@@ -94,8 +96,7 @@ export class Mover {
         );
         if (copies.some(({ succeeded }) => !succeeded)) await this.#check(place.store, shard, "open", epoch);
       }
-      // If a removed source has lost its data, its keys are given up.
-      if (this.#map.stores.includes(from)) await this.#check(from, shard, "closed", epoch);
+      await this.#checkSource(from, shard, epoch);
     }
     await changeState(target, shard, ["arriving", epoch], ["open", epoch]);
     if (source !== undefined) {
@@ -107,6 +108,11 @@ export class Mover {
       }
     }
     await this.#map.changePlace(shard, place, { store: place.store, epoch });
+  }
+
+  /** If a removed source has lost its data, its keys are given up. */
+  async #checkSource(store: string, shard: string, epoch: number): Promise<void> {
+    if (this.#map.stores.includes(store)) await this.#check(store, shard, "closed", epoch);
   }
 
   /** A step does nothing if another gateway was faster, but also if the store has lost its data. */

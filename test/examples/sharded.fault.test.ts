@@ -243,7 +243,7 @@ describe("examples/sharded", () => {
       { name: "target, only for the copy", address: to, first: 0, last: 0 },
       { name: "target, after the copy", address: to, first: 1, last: Infinity },
       { name: "source", address: from, first: 0, last: Infinity },
-      { name: "source, after the shard was closed", address: from, first: 1, last: Infinity },
+      { name: "source, after the shard was closed", address: from, first: 2, last: Infinity },
     ])("keeps the keys until the store is back: $name", async ({ name, address, first, last }) => {
       let call = -1;
       let isBack = false;
@@ -257,6 +257,15 @@ describe("examples/sharded", () => {
       expect(await at(to).getText(`states/${shard}`)).toBe("open 2");
       expect(problem).toContain(`${address} has lost shard ${shard}`);
       expect(mover.problem).toBeUndefined();
+    });
+
+    it("keeps the keys if the source is back just after the gateway has read the empty store", async () => {
+      let calls = 0;
+      const { at, mover } = await beginMove("back", (one) => one === from && ++calls <= 2);
+      await at(from).put(`states/${shard}`, "closed 2");
+      await mover.settleAll();
+      await mover.settleAll();
+      expect(await at(to).getText(key)).toBe("Alice");
     });
 
     it.each([
