@@ -199,15 +199,13 @@ describe("the metrics of the client port", () => {
   });
 
   it("don't count mistakes of callers as `other`, for which an alert blames the store", async () => {
-    const access = ["unauthenticated", "permission-denied", "access-refused"] as const;
-    const state = ["lease-not-found", "lease-exists", "session-not-found", "key-not-found"] as const;
-    for (const reason of [...access, ...state, "unsupported-version"] as const) {
+    for (const reason of ["unauthenticated", "permission-denied", "unsupported-version"] as const) {
       harness.api.write = async () => [{ type: "failed", error: new ReplicaError(reason, "refused") }];
       await fetch(`${harness.baseUrl}/key/a`, { method: "PUT", body: "1" });
     }
     const page = await harness.scrape();
     expect(page).toContain('rstore_raft_proposals_failed_total{reason="other"} 0\n');
-    expect(page).toContain('rstore_raft_proposals_failed_total{reason="refused"} 8\n');
+    expect(page).toContain('rstore_raft_proposals_failed_total{reason="refused"} 3\n');
   });
 
   it("include from the start the series of failed calls for keys, and no others", async () => {

@@ -199,15 +199,13 @@ export const writeFailureReasons = [
   "other",
 ] as const;
 
-/** Mistakes of callers that share the label `refused`. Alerts blame the store for `other`. */
+/**
+ * Mistakes of callers that share the label `refused`. Alerts blame the store for `other`. A `WriteRefusal`, such as for an
+ * ended lease, is a result and not a failure. So `permission-denied` is counted only for an unknown user.
+ */
 export const refusalReasons: ReadonlySet<string> = new Set([
   "unauthenticated",
   "permission-denied",
-  "access-refused",
-  "lease-not-found",
-  "lease-exists",
-  "session-not-found",
-  "key-not-found",
   "unsupported-version",
 ]);
 
