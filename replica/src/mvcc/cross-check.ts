@@ -4,6 +4,8 @@ import type { HistoryRecords } from "./history-records.ts";
 import { decodeEventState, decodeRevKey, decodeState, eventKey } from "./records.ts";
 
 const tables = ["cur", "idx", "rev"] as const;
+/** Limits of `checkNewest`, which blocks the event loop and may read from a cold disk. */
+const NEWEST = { maxRecords: 200, maxBytes: 1024 * 1024 };
 
 export type CrossCheckStep =
   | { readonly kind: "continues" | "passed" }
@@ -60,10 +62,21 @@ export class CrossCheck {
     return { kind: "passed" };
   }
 
-  /** Describes the damage if the counters are outdated. A start must ask before it applies entries, which would hide the damage. */
-  checkCounters(): string | undefined {
-    const [newest] = this.#records.overlay.scan("rev", { start: NO_BYTES, end: undefined, reverse: true });
-    return newest && checkRevision(decodeRevKey(newest[0]).main, this.#counters());
+  /**
+   * Checks the newest changes, and describes the first damage. A start must call it before it applies entries: a change of an
+   * outdated key or counter has a wrong result, and hides the damage.
+   */
+  checkNewest(): string | undefined {
+    const counters = this.#counters();
+    const newestFirst = { start: NO_BYTES, end: undefined, reverse: true };
+    let [records, bytes] = [0, 0];
+    for (const [key, record] of this.#records.overlay.scan("rev", newestFirst)) {
+      const what = this.#checkEvent(decodeRevKey(key), record, counters);
+      if (what !== undefined) return what;
+      bytes += record.byteLength;
+      if (++records === NEWEST.maxRecords || bytes >= NEWEST.maxBytes) break;
+    }
+    return undefined;
   }
 
   /** Must be called before a key is deleted, because the pass may not have reached it yet. */
@@ -85,12 +98,12 @@ export class CrossCheck {
   }
 
   #checkEvent({ main, sub }: Revision, record: Uint8Array, counters: StoreCounters): string | undefined {
-    const outdated = checkRevision(main, counters);
-    if (outdated !== undefined) return outdated;
-    const { compacted } = counters;
+    const { revision, compacted } = counters;
+    // With outdated counters, the entries of this change would be applied a second time.
+    if (main > revision) return `it has a change of revision ${main}, but its counter is at ${revision}`;
     const newest = this.#records.newestState(eventKey(record));
     // A snapshot of etcd may lack a tombstone. The value before it then outlives its key on every member, and is no damage.
-    const needsKey = main > compacted || this.#pass!.unseenKeys > 0;
+    const needsKey = main > compacted || (tables[this.#table] === "rev" && this.#pass!.unseenKeys > 0);
     if (newest === undefined ? needsKey : newest.main < main)
       return `a key that revision ${main} changed is missing or outdated`;
     const { previousMain, previousSub, version } = decodeEventState(main, sub, record);
@@ -98,11 +111,4 @@ export class CrossCheck {
     const isKept = previousMain > compacted || (main > compacted && version !== 1);
     return isKept ? this.#checkExists({ main: previousMain, sub: previousSub }) : undefined;
   }
-}
-
-/** With outdated counters, the entries of this change would be applied a second time. */
-function checkRevision(main: number, { revision }: StoreCounters): string | undefined {
-  return main > revision
-    ? `it has a change of revision ${main}, but its counter is at ${revision}`
-    : undefined;
 }

@@ -57,7 +57,7 @@ export class StateMachine {
       comparedFromTerm,
       deleteStepMaxKeys,
     });
-    const damage = applier.store.crossCheck.checkCounters();
+    const damage = applier.store.crossCheck.checkNewest();
     if (damage !== undefined) throw store.damaged(damage);
     return applier;
   }

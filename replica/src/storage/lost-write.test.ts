@@ -123,3 +123,12 @@ test("a start does not read all pages of an intact store, nor of a snapshot", as
     expect(await checkDataFile(path, { walk: false, proceed })).toEqual({ kind: "good" });
   expect(proceed).not.toHaveBeenCalled();
 });
+
+test("the first sum is counted by a pass that is already past its key", async () => {
+  const { store } = await withUsers(1);
+  await store.commit([put("x", "", "meta"), put("y", "", "meta")]);
+  // The users, the applied index and x.
+  expect(store.checkMetaStep({ ...everything, maxRecords: 302 })).toBe(false);
+  await store.commit(changeAt(5));
+  expect(store.checkMetaStep(everything)).toBe(true);
+});
