@@ -116,7 +116,8 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/storage",
-    imports: [...boundary, "proto/src/words", "replica/src/storage/system"],
+    // The sum of the table meta needs the key of the history's counters.
+    imports: [...boundary, "proto/src/words", "replica/src/mvcc/meta.ts", "replica/src/storage/system"],
     types: ["replica/src/raft", "replica/src/mvcc"],
   },
   {

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { KvWrite } from "./kv-backend.types.ts";
 import { sumKey } from "./meta-sum.ts";
 import { checksumOf } from "./record-checksum.ts";
-import { tables } from "./store-backend.ts";
+import { StoreBackend, tables } from "./store-backend.ts";
 import { LmdbEngine } from "./system/lmdb-engine.ts";
 import { checkDataFile, decodeMeta } from "./system/lmdb-file.ts";
 import { appliedWrites, clusterId, put, seed, transfer } from "./testing/fixtures.ts";
@@ -132,3 +132,18 @@ test("the first sum is counted by a pass that is already past its key", async ()
   await store.commit(changeAt(5));
   expect(store.checkMetaStep(everything)).toBe(true);
 });
+
+test.each([
+  ["applied index", appliedWrites(3, 1, clusterId, [], 3)],
+  ["record of counters", [put("history", "of another commit", "meta")]],
+])(
+  "an outdated %s is found without a complete pass, which a start with a large table lacks (B7)",
+  async (_, writes) => {
+    await (await withUsers()).close();
+    await commitWithoutSum(writes);
+    const scan = vi.spyOn(StoreBackend.prototype, "scanWithLookups");
+    onTestFinished(() => scan.mockRestore());
+    await expect(open(at("member"))).rejects.toThrow(outdated);
+    expect(scan).not.toHaveBeenCalled();
+  },
+);

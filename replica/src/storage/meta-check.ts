@@ -1,6 +1,5 @@
 import type { KvReader, KvWrite } from "./kv-backend.types.ts";
 import { readSum, summandOf, sumWrite } from "./meta-sum.ts";
-import { appliedKey } from "./store-meta.ts";
 import type { ScrubLimits } from "./types.ts";
 
 /** Reads verify checksums and throw on damage. */
@@ -17,6 +16,9 @@ interface Pass {
   sum: number;
 }
 
+const OUTDATED = "meta has outdated records, as after a write that the disk has lost";
+
+const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 const newPass = (): Pass => ({ start: new Uint8Array(), records: 0, sum: 0 });
 
 /**
@@ -39,6 +41,7 @@ export class MetaCheck {
   /** Returns whether this step has completed a pass. */
   step({ maxRecords, maxBytes }: ScrubLimits): boolean {
     const [store, pass] = [this.#store, this.#pass];
+    this.#sum ??= this.#storedSum();
     let [records, bytes] = [0, 0];
     for (const [key, value] of store.scanWithLookups("meta", pass.start)) {
       if (records >= maxRecords || bytes >= maxBytes) {
@@ -54,24 +57,29 @@ export class MetaCheck {
     const expected = store.count("meta");
     if (pass.records !== expected)
       throw store.damaged(`meta has ${pass.records} records instead of ${expected}`);
-    this.#sum ??= readSum(store) ?? pass.sum;
-    if (pass.sum !== this.#sum)
-      throw store.damaged("meta has outdated records, as after a write that the disk has lost");
+    this.#sum ??= pass.sum;
+    if (pass.sum !== this.#sum) throw store.damaged(OUTDATED);
     return true;
   }
 
-  /** Takes the next commit's writes to `meta`, at most one for each key. Returns the write of the new sum, which it must include. */
-  beforeCommit(writes: Iterable<KvWrite>): KvWrite | undefined {
-    this.#sum ??= readSum(this.#store);
-    let applied: Uint8Array | undefined;
-    for (const write of writes) {
-      this.#note(write);
-      if (Buffer.compare(write.key, appliedKey) === 0) applied = write.value;
-    }
-    applied ??= this.#store.get("meta", appliedKey);
-    const write = this.#sum === undefined || applied === undefined ? undefined : sumWrite(this.#sum, applied);
+  /** Takes the next commit's writes to `meta`. Returns the write of the new sum, which that commit must include. */
+  beforeCommit(writes: readonly KvWrite[]): KvWrite | undefined {
+    this.#sum ??= this.#storedSum();
+    const lastWrites = new Map(writes.map((write) => [nameOf(write.key), write]));
+    for (const write of lastWrites.values()) this.#note(write);
+    if (this.#sum === undefined) return undefined;
+    const write = sumWrite(
+      this.#sum,
+      (key) => lastWrites.get(nameOf(key))?.value ?? this.#store.get("meta", key),
+    );
     if (write) this.#note(write);
     return write;
+  }
+
+  #storedSum(): number | undefined {
+    const sum = readSum((key) => this.#store.get("meta", key));
+    if (sum === "mismatch") throw this.#store.damaged(OUTDATED);
+    return sum;
   }
 
   #note({ key, value }: KvWrite): void {

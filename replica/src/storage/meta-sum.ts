@@ -1,35 +1,48 @@
-import type { KvReader, KvWrite } from "./kv-backend.types.ts";
+import { HISTORY_META_KEY } from "../mvcc/meta.ts";
+import type { KvWrite } from "./kv-backend.types.ts";
 import { checksumOf } from "./record-checksum.ts";
 import { appliedKey, decodeStoreMeta } from "./store-meta.ts";
 
 /**
- * Key of the record with the sum of the checksums of all other records in `meta`. Format, little-endian: the applied index
- * (u64), and the sum modulo 2³². It follows `appliedKey` directly, so that both are nearly always in one page.
+ * Key of the record with the sum of the checksums of all other records in `meta`. It follows `appliedKey` directly, so that both
+ * are nearly always in one page. Format, little-endian: applied index (u64), sum modulo 2³², checksum of the history's counters.
  */
 export const sumKey: Uint8Array = Buffer.from("applied/sum");
+
+type ReadMeta = (key: Uint8Array) => Uint8Array | undefined;
 
 /** What a record adds to the sum. */
 export function summandOf(key: Uint8Array, value: Uint8Array | undefined): number {
   return value === undefined || Buffer.compare(key, sumKey) === 0 ? 0 : checksumOf("meta", key, value);
 }
 
-/** Undefined if there is none, or if a program that does not keep the sum has applied entries since. */
-export function readSum(store: Pick<KvReader, "get">): number | undefined {
-  const record = store.get("meta", sumKey);
-  if (record === undefined) return undefined;
-  const applied = store.get("meta", appliedKey);
+/**
+ * Undefined if there is no sum, or if a program that does not keep it has applied entries since. "mismatch" if the sum, the applied
+ * index and the counters are not from one commit: entries would then be applied twice, or not at all.
+ */
+export function readSum(read: ReadMeta): number | "mismatch" | undefined {
+  const [record, applied] = [read(sumKey), read(appliedKey)];
+  if (record === undefined || applied === undefined) return undefined;
   const bytes = Buffer.from(record);
-  const isOutdated =
-    applied !== undefined && decodeStoreMeta(applied).appliedIndex > bytes.readBigUInt64LE(0);
-  return isOutdated ? undefined : bytes.readUInt32LE(8);
+  const entriesSince = decodeStoreMeta(applied).appliedIndex - bytes.readBigUInt64LE(0);
+  if (entriesSince > 0n) return undefined;
+  return entriesSince === 0n && bytes.readUInt32LE(12) === countersChecksum(read)
+    ? bytes.readUInt32LE(8)
+    : "mismatch";
 }
 
-/** `applied` is the value of `appliedKey`. Undefined while version 0.1.0 may write the store, because it does not keep the sum. */
-export function sumWrite(sum: number, applied: Uint8Array): KvWrite | undefined {
-  const { appliedIndex, clusterVersion } = decodeStoreMeta(applied);
-  if (clusterVersion <= 1) return undefined;
-  const value = Buffer.alloc(12);
-  value.writeBigUInt64LE(appliedIndex, 0);
+/** `read` gives the records after the commit. Undefined while version 0.1.0 may write the store, because it does not keep the sum. */
+export function sumWrite(sum: number, read: ReadMeta): KvWrite | undefined {
+  const applied = read(appliedKey);
+  const meta = applied && decodeStoreMeta(applied);
+  if (meta === undefined || meta.clusterVersion <= 1) return undefined;
+  const value = Buffer.alloc(16);
+  value.writeBigUInt64LE(meta.appliedIndex, 0);
   value.writeUInt32LE(sum, 8);
+  value.writeUInt32LE(countersChecksum(read), 12);
   return { table: "meta", key: sumKey, value };
+}
+
+function countersChecksum(read: ReadMeta): number {
+  return summandOf(HISTORY_META_KEY, read(HISTORY_META_KEY));
 }

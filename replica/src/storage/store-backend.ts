@@ -200,14 +200,11 @@ function tablesOf(environment: Environment): Tables {
   return Object.fromEntries(tables.map((name) => [name, environment.table(name)])) as Tables;
 }
 
-/** The last prepared write of each key in `meta`, without its checksum. */
-function metaWritesOf(prepared: readonly KvWrite[]): Iterable<KvWrite> {
-  const writes = new Map<string, KvWrite>();
-  for (const { table, key, value } of prepared) {
-    if (table === "meta")
-      writes.set(Buffer.from(key).toString("latin1"), { table, key, value: value?.subarray(checksumBytes) });
-  }
-  return writes.values();
+/** The prepared writes to `meta`, without their checksums. */
+function metaWritesOf(prepared: readonly KvWrite[]): KvWrite[] {
+  return prepared
+    .filter(({ table }) => table === "meta")
+    .map(({ table, key, value }) => ({ table, key, value: value?.subarray(checksumBytes) }));
 }
 
 /**
