@@ -147,3 +147,16 @@ test.each([
     expect(scan).not.toHaveBeenCalled();
   },
 );
+
+test.each([12, 20])("a sum in another format, of %i bytes, is replaced", async (bytes) => {
+  await (await withUsers()).close();
+  const record = Buffer.alloc(bytes);
+  // The store's applied index.
+  record.writeBigUInt64LE(4n);
+  await commitWithoutSum([put("applied/sum", record, "meta")]);
+  const directory = await open(at("member"));
+  await directory.store.commit(changeAt(5));
+  expect(directory.store.get("meta", sumKey)).toHaveLength(16);
+  await directory.close();
+  expect((await open(at("member"))).notes).toEqual([]);
+});

@@ -8,6 +8,8 @@ import { appliedKey, decodeStoreMeta } from "./store-meta.ts";
  * are nearly always in one page. Format, little-endian: applied index (u64), sum modulo 2³², checksum of the history's counters.
  */
 export const sumKey: Uint8Array = Buffer.from("applied/sum");
+/** A record of another size has another format. It counts as missing, and is replaced. */
+const recordBytes = 16;
 
 type ReadMeta = (key: Uint8Array) => Uint8Array | undefined;
 
@@ -22,7 +24,7 @@ export function summandOf(key: Uint8Array, value: Uint8Array | undefined): numbe
  */
 export function readSum(read: ReadMeta): number | "mismatch" | undefined {
   const [record, applied] = [read(sumKey), read(appliedKey)];
-  if (record === undefined || applied === undefined) return undefined;
+  if (record?.byteLength !== recordBytes || applied === undefined) return undefined;
   const bytes = Buffer.from(record);
   const entriesSince = decodeStoreMeta(applied).appliedIndex - bytes.readBigUInt64LE(0);
   if (entriesSince > 0n) return undefined;
@@ -36,7 +38,7 @@ export function sumWrite(sum: number, read: ReadMeta): KvWrite | undefined {
   const applied = read(appliedKey);
   const meta = applied && decodeStoreMeta(applied);
   if (meta === undefined || meta.clusterVersion <= 1) return undefined;
-  const value = Buffer.alloc(16);
+  const value = Buffer.alloc(recordBytes);
   value.writeBigUInt64LE(meta.appliedIndex, 0);
   value.writeUInt32LE(sum, 8);
   value.writeUInt32LE(countersChecksum(read), 12);
