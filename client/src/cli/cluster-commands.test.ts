@@ -146,3 +146,17 @@ test("status waits longer than a quarter of the timeout while no replica has ans
   const run = await runCli(["--endpoints", proxy.url, "--timeout", "8s", "status", "--only"]);
   expect(run).toMatchObject({ code: 0 });
 });
+
+test("health --members names a missing connection between members that have other problems", async () => {
+  const fakes = [await replica(), await replica()];
+  const members = fakes.map(({ url }, at) => ({ id: BigInt(at + 1), name: `r${at + 1}`, clientUrl: url }));
+  for (const [at, fake] of fakes.entries()) {
+    const { id, name } = members[at]!;
+    const header = { ...fake.header(), memberId: id };
+    const status = { header, name, problems: ["quota"], disconnectedVoters: at === 0 ? [2n] : [] };
+    fake.hooks.cluster = { listMembers: () => ({ header, members }) };
+    fake.hooks.maintenance = { status: () => status };
+  }
+  const run = await runCli(["--endpoints", fakes[0]!.url, "--timeout", "3s", "health", "--members"]);
+  expect(run.stdout).toContain("quota; has no connection to member r2,");
+});

@@ -89,15 +89,15 @@ async function askHealth(context: CommandContext, endpoint: string, write: boole
 const linkPollMs = 200;
 
 /**
- * Adds a problem to each healthy voter that has no connection to another healthy one. Such a cluster serves, but may elect
+ * Adds a problem to each serving voter that has no connection to another serving one. Such a cluster serves, but may elect
  * no new leader. Members take a moment to dial one that has just started, so a connection counts as missing only after the timeout.
  */
 async function withMissingLinks(context: CommandContext, asked: readonly Health[]): Promise<Health[]> {
   const deadlineMs = performance.now() + context.options.timeout;
-  const others = asked.filter(healthy).flatMap(({ status }) => status ?? []);
+  const others = asked.filter(({ error }) => error === undefined).flatMap(({ status }) => status ?? []);
   return Promise.all(
     asked.map(async (one) => {
-      if (one.status === undefined || !healthy(one)) return one;
+      if (one.status === undefined || one.error !== undefined) return one;
       const missingAt = (status: ReplicaStatus | undefined) =>
         others.filter(({ header }) => status?.disconnectedVoters.includes(header.memberId));
       let missing = missingAt(one.status);
