@@ -39,6 +39,8 @@ export interface AssemblyParts<Transport extends PeerTransport> {
   readonly tracing?: Tracing | undefined;
   /** Problems outside of the store, such as an expired certificate or a deleted data directory. */
   readonly hostProblems?: () => readonly string[];
+  /** Lists the data directory, for advice about a full disk. */
+  readonly listDirectory?: () => Promise<string[]>;
   /** Whether the data directory waits because too many files are open. */
   readonly waitsForFiles?: () => boolean;
   /** Reported while the replica belongs to no cluster. */
@@ -79,7 +81,7 @@ export async function assembleReplica<Transport extends PeerTransport>(
     unwrittenBytes: () => lifecycle.member?.machine.store.overlay.bytes ?? 0,
     machine: parts.machine,
   });
-  const disk = new DiskWatch(space, log);
+  const disk = new DiskWatch(space, log, parts.listDirectory);
   const versions = new PeerVersions(
     {
       clusterVersionSupported: parts.clusterVersionSupported ?? CLUSTER_VERSION_SUPPORTED,

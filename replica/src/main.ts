@@ -1,4 +1,5 @@
 import "./stop-signals.ts";
+import { readdirSync } from "node:fs";
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
 import { Command, Option } from "commander";
 import { exitCodes, FatalError, fatalFields } from "./errors.ts";
@@ -15,6 +16,7 @@ import { loadConfig } from "./runtime/load-config.ts";
 import { showBytes } from "./runtime/setting-types.ts";
 import { startReplica } from "./server.ts";
 import { onStopSignal } from "./stop-signals.ts";
+import { withSetAside } from "./storage/set-aside.ts";
 import { version } from "./version.ts";
 
 /** A stop that takes longer is aborted. */
@@ -108,7 +110,10 @@ function endWithCommand(): void {
 }
 
 async function run(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
-  const replica = await startReplica(config, log, (error) => end(error, log));
+  const fail = (error: unknown): never => end(withRoomAdvice(error, config.dataDir), log);
+  const replica = await startReplica(config, log, fail).catch((error: unknown) => {
+    throw withRoomAdvice(error, config.dataDir);
+  });
   let stopping = false;
   const stop = async (why: string): Promise<void> => {
     if (stopping) return;
@@ -118,21 +123,29 @@ async function run(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
     if (config.leave && why === "SIGTERM") await replica.leave();
     const late = `the replica did not stop within ${STOP_DEADLINE_MS} ms: check whether its disk hangs (dmesg)`;
     setTimeout(() => end(new Error(late), log), STOP_DEADLINE_MS).unref();
-    replica.stop().then(
-      () => {
-        log.record("replica.stopped", { tookMs: performance.now() - beganMs });
-        process.exit(exitCodes.ok);
-      },
-      (error) => end(error, log),
-    );
+    replica.stop().then(() => {
+      log.record("replica.stopped", { tookMs: performance.now() - beganMs });
+      process.exit(exitCodes.ok);
+    }, fail);
   };
   onStopSignal(stop);
-  process.on("unhandledRejection", (error) => end(error, log));
-  process.on("uncaughtException", (error) => end(error, log));
+  process.on("unhandledRejection", fail);
+  process.on("uncaughtException", fail);
   if (config.supervised) {
     process.stdin.resume();
     process.stdin.on("end", () => stop("standard input closed"));
     process.stdin.on("error", () => stop("standard input failed"));
+  }
+}
+
+/** Names the data that was set aside, if the disk is full. Synchronous, because nothing may run after a fatal error. */
+function withRoomAdvice(error: unknown, dataDir: string): unknown {
+  if (!(error instanceof FatalError) || error.reason !== "diskFull") return error;
+  try {
+    return new FatalError("diskFull", withSetAside(error.message, readdirSync(dataDir)), { cause: error });
+  } catch {
+    // A full disk may have no room for the directory itself.
+    return error;
   }
 }
 

@@ -173,7 +173,12 @@ async function openDirectory(
   log: ReplicaEvents,
   metrics: Metrics,
   failed: (error: FatalError) => void,
-): Promise<{ directory: DataDirectory; waitsForFiles: () => boolean; blankProblem: string | undefined }> {
+): Promise<{
+  directory: DataDirectory;
+  waitsForFiles: () => boolean;
+  blankProblem: string | undefined;
+  listDirectory: () => Promise<string[]>;
+}> {
   const noted = (note: string): void => log.record("storage.repaired", { note });
   const machine = withPatience(systemMachine, noted);
   const opened = await openDataDirectory(config.dataDir, {
@@ -189,7 +194,8 @@ async function openDirectory(
   const directory = config.join === "" ? opened : await withNewIdIfBlank(opened);
   const isBlank = directory.identity.clusterId === undefined;
   const blankProblem = isBlank ? await nestedDirectoryProblem(config.dataDir) : undefined;
-  return { directory, waitsForFiles: () => machine.isWaiting(), blankProblem };
+  const listDirectory = () => systemMachine.files.list(config.dataDir);
+  return { directory, waitsForFiles: () => machine.isWaiting(), blankProblem, listDirectory };
 }
 
 /** The one place that decides who may do what, on the ports for clients and metrics. */

@@ -23,3 +23,23 @@ test("a disk without free inodes is a problem, although it has free bytes and ac
   await disk.check();
   expect(disk.problems()).toEqual([]);
 });
+
+test("a full disk names the data that was set aside, until that data is gone", async () => {
+  const directory = temporaryFolder();
+  onTestFinished(() => removeFolder(directory));
+  const space = new DiskSpace({
+    directory,
+    reserveFile: `${directory}/reserve`,
+    reserveMaxBytes: 0,
+    quotaBytes: 1e9,
+    usage: () => ({ usedBytes: 1e8, fileBytes: 1e8 }),
+    faults: { statfs: async () => ({ freeBytes: 1, totalBytes: 1e9 }) },
+  });
+  let names = ["damaged-store", "log", "removed-01", "store"];
+  const disk = new DiskWatch(space, { isDebug: false, record() {} }, async () => names);
+  await disk.check();
+  expect(disk.problem()).toMatch(/^the disk is almost full.* \(removed-01\/, damaged-store\/\)/);
+  names = ["log", "store"];
+  await disk.check();
+  expect(disk.problem()).toBe("the disk is almost full: delete keys and compact, or enlarge the disk");
+});

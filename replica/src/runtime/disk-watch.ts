@@ -1,6 +1,7 @@
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
 import type { DiskReport, DiskSpace } from "../storage/disk-space.ts";
+import { withSetAside } from "../storage/set-aside.ts";
 import { ReplicaError } from "./replica-api.ts";
 
 const NO_INODES =
@@ -10,10 +11,14 @@ const NO_INODES =
 export class DiskWatch {
   readonly #space: DiskSpace;
   readonly #log: Logger;
+  readonly #listDirectory: (() => Promise<string[]>) | undefined;
+  /** The entries of the data directory at the last check that found the disk low. */
+  #names: readonly string[] = [];
 
-  constructor(space: DiskSpace, log: Logger) {
+  constructor(space: DiskSpace, log: Logger, listDirectory?: () => Promise<string[]>) {
     this.#space = space;
     this.#log = log;
+    this.#listDirectory = listDirectory;
   }
 
   get report(): DiskReport {
@@ -23,6 +28,7 @@ export class DiskWatch {
   async check(): Promise<void> {
     const before = this.report.state;
     const { state, reason, freeBytes } = await this.#space.check();
+    if (reason === "disk" && this.#listDirectory) this.#names = await this.#listDirectory().catch(() => []);
     if (state === before) return;
     if (state === "ok") {
       this.#log.record("disk.ok", { before, freeBytes });
@@ -45,9 +51,10 @@ export class DiskWatch {
     if (reason === "quota") {
       return "the store has reached its quota (--quota-bytes): delete keys and compact, or raise it";
     }
-    return deletesHelp
+    const problem = deletesHelp
       ? `the ${problemPhrases.diskAlmostFull}: delete keys and compact, or enlarge the disk`
       : `the ${problemPhrases.diskAlmostFull} with other files: remove some of them, or enlarge the disk`;
+    return withSetAside(problem, this.#names);
   }
 
   /** The error for a put while there is no room. */

@@ -1,7 +1,6 @@
 import { createHash, type Hash } from "node:crypto";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { assert } from "../assert.ts";
 import type { SnapshotMetadata } from "../raft/types.ts";
 import { copyRecords } from "./copy-records.ts";
@@ -12,6 +11,7 @@ import type { FileSystem } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { isStoreDamage } from "./open-store.ts";
 import { Scrub } from "./scrub.ts";
+import { setAsideAmong } from "./set-aside.ts";
 import { StoreBackend, tables } from "./store-backend.ts";
 import type { StoreMeta } from "./store-meta.ts";
 import { systemAfter } from "./system/system-machine.ts";
@@ -312,12 +312,7 @@ export async function requireSpace(context: OpenContext, bytes: number, what: st
     return freeBytes >= bytes + (options.snapshotMarginBytes ?? marginBytes);
   };
   if (await hasRoom()) return;
-  const names = await files.list(layout.directory);
-  const aside = [
-    ...names.filter((name) => name.startsWith(REMOVED_PREFIX)),
-    ...names.filter((name) => name === basename(layout.damagedStore)),
-  ];
-  for (const name of aside) {
+  for (const name of setAsideAmong(await files.list(layout.directory))) {
     await files.remove(join(layout.directory, name));
     options.noted?.(`${name}/ was deleted, because the disk had no room for ${what}`);
     if (await hasRoom()) return;
