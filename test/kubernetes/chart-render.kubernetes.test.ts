@@ -187,6 +187,12 @@ describe("the rendered chart", () => {
     expect(output.split("NOTES:")[1]).toContain("keeps its last STATUS, even Healthy");
   });
 
+  it("warns of other releases if one without the definition watches all namespaces", async () => {
+    const flags = ["--dry-run=client", "--kubeconfig=/dev/null", "--set=crds.install=false"];
+    const output = await helm("install", "rstore", chartFolder, ...flags);
+    expect(output.split("NOTES:")[1]).toContain("give each its own watchNamespaces");
+  });
+
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {
     const contextsWith = async (values: object) => {
       const objects = await render("one", values);

@@ -7,6 +7,7 @@ import {
   lintsClean,
   refusesValues,
   stopsOperatorWithoutElection,
+  warnsOfDroppedNamespaces,
   worksAsDependency,
   wrongValues,
 } from "./scenarios/chart.ts";
@@ -70,6 +71,8 @@ describe("the chart", options, () => {
 
   it("stops an operator without leader election before it starts one with it (E17)", () =>
     stopsOperatorWithoutElection(world));
+
+  it("names the namespaces that an upgrade stops watching", () => warnsOfDroppedNamespaces(world));
 
   it.each(wrongValues)("refuses %s, with a reason", (_what, values, message) =>
     refusesValues(values, message),

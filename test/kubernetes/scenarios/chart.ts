@@ -159,6 +159,29 @@ export async function stopsOperatorWithoutElection({ kubectl, server }: World): 
   expect(await upgradeFrom({ enabled: true })).toContain("maxUnavailable: 0");
 }
 
+/** The operator has no right in such a namespace any more, so the status of its stores can't show the change. */
+export async function warnsOfDroppedNamespaces({ kubectl, server }: World): Promise<void> {
+  const namespace = "chart-dropped";
+  await kubectl.apply(restrictedNamespace(namespace));
+  const metadata = { name: "example", namespace };
+  const spec = { replicas: 1, paused: true };
+  await kubectl.apply({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata, spec });
+  const droppedFrom = async (watchNamespaces: string[], ...more: string[]) => {
+    const values = { replicas: 0, watchNamespaces };
+    await kubectl.applyText(await renderChart({ ...release, namespace, values }, "deployment.yaml"));
+    const cluster = [`--kubeconfig=${server.kubeconfig}`, `--namespace=${namespace}`];
+    const flags = ["--dry-run=server", "--take-ownership", "--set=watchNamespaces={default}", ...more];
+    const output = await helm("install", release.name, chartFolder, ...cluster, ...flags);
+    return /no longer watches these namespaces: (.*)\./.exec(output)?.[1]?.split(", ");
+  };
+  expect(await droppedFrom(["one", "default", "two"])).toEqual(["one", "two"]);
+  expect(await droppedFrom(["default"])).toBeUndefined();
+  expect(await droppedFrom([])).toContain(namespace);
+  // The owner of a release without ClusterRoles may lack the right to list all stores.
+  expect(await droppedFrom([], "--set=rbac.readNodes=false")).toBeUndefined();
+  await kubectl.run("delete", "rstore", metadata.name, `--namespace=${namespace}`);
+}
+
 export async function refusesValues(values: object, message: RegExp): Promise<void> {
   await expect(renderChart({ ...release, values })).rejects.toThrow(message);
 }
