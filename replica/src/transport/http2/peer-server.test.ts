@@ -4,6 +4,7 @@ import http2 from "node:http2";
 import net from "node:net";
 import { Code, type ConnectRouter, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
+import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { FatalError } from "../../errors.ts";
@@ -38,7 +39,19 @@ describe("the peer port", () => {
       body: JSON.stringify({ clusterId: "5", memberId: "1" }),
     });
     expect(await response.json()).toEqual({ configurationIndex: "5" });
-    expect((await fetch(`${member.url}/nothing`)).status).toBe(404);
+  });
+
+  test("refers callers of gRPC and of plain HTTP to the client port", async () => {
+    const member = await network.member(1n, { services });
+    const advice = "which is for members; clients use the client port";
+    const grpc = createClient(KvService, createGrpcTransport({ baseUrl: member.url }));
+    await expect(grpc.put({})).rejects.toMatchObject({
+      code: Code.Unimplemented,
+      message: expect.stringContaining(advice),
+    });
+    const response = await fetch(`${member.url}/health`);
+    expect(response.status).toBe(404);
+    expect(await response.text()).toContain(advice);
   });
 
   test.each(["::1:4101", "["])(

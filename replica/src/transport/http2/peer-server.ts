@@ -2,7 +2,7 @@ import http from "node:http";
 import http2 from "node:http2";
 import net from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ConnectRouter, ContextValues } from "@connectrpc/connect";
+import { Code, type ConnectRouter, type ContextValues } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { guardRequests } from "../../guard-requests.ts";
 import { type ListenAddress, listen } from "../../listen.ts";
@@ -101,6 +101,7 @@ class Http2PeerServer implements PeerServer {
     this.#tls = tls;
     this.#adapter = connectNodeAdapter({
       routes: services,
+      fallback: (request, response) => answerNotFound(request, response as http.ServerResponse),
       readMaxBytes: limits.requestMaxBytes,
       ...(contextValues && { contextValues: (request) => contextValues(this.#callers.get(request)) }),
     });
@@ -262,6 +263,20 @@ function connectionOf(session: http2.ServerHttp2Session, caller: PortCaller | un
     },
     ping: (answered) => pingSession(session, answered),
   };
+}
+
+function answerNotFound(request: NodeRequest, response: http.ServerResponse): void {
+  const message =
+    "not found on this port, which is for members; clients use the client port, 4001 by default";
+  if (/^application\/grpc($|[+;])/.test(request.headers["content-type"] ?? "")) {
+    response.writeHead(200, { "content-type": "application/grpc" });
+    response.addTrailers({ "grpc-status": String(Code.Unimplemented), "grpc-message": message });
+    response.end();
+    return;
+  }
+  // Not JSON: the client library would take that for the error of an older replica.
+  response.writeHead(404, { "content-type": "text/plain; charset=utf-8" });
+  response.end(`${message}\n`);
 }
 
 function timeoutFrom(header: string | string[] | undefined): number | undefined {
