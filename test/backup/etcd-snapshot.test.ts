@@ -84,7 +84,9 @@ describe.each<[string, () => Promise<string>]>([
     bytes[bytes.length >> 1]! ^= 1;
     writeFileSync(file, bytes);
     const again = ["restore", file, "--data-dir", join(restored.directory, "other")];
-    expect((await rstore(undefined, again)).stderr).toContain("snapshot.db is damaged: its SHA-256 is wrong");
+    expect((await rstore(undefined, again)).stderr).toMatch(
+      /snapshot.db is damaged: its SHA-256 is wrong.*`etcdutl hashkv`.*--skip-hash-check/,
+    );
     writeFileSync(file, bytes.subarray(0, -100));
     expect((await rstore(undefined, again)).stderr).toMatch(
       /it is cut off, or a copy of a running etcd's file.* A file that is cut off can't be restored/,

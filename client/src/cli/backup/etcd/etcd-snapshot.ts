@@ -93,7 +93,10 @@ async function verifyHash(path: string): Promise<void> {
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(HASH_BYTES), 0, HASH_BYTES, size - HASH_BYTES);
   await file.close();
-  if (!hash.digest().equals(buffer)) throw new BackupError(`${path} is damaged: its SHA-256 is wrong`);
+  if (hash.digest().equals(buffer)) return;
+  throw new BackupError(
+    `${path} is damaged: its SHA-256 is wrong. Use another copy, or save a new snapshot. \`etcdutl hashkv\` also causes this, because it writes to the file. In that case only, make an etcd of the file with \`etcdutl snapshot restore --skip-hash-check\`, and save a snapshot of that etcd`,
+  );
 }
 
 async function* partsOf(database: BboltFile): AsyncGenerator<RestorePart> {
