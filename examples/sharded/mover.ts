@@ -1,7 +1,16 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Place, ShardMap } from "./shard-map.ts";
 import { chooseStore, shards } from "./shards.ts";
-import { acceptShard, changeState, hasReached, hasState, type State, type Stores } from "./stores.ts";
+import {
+  acceptShard,
+  changeState,
+  hasReached,
+  hasState,
+  keepsData,
+  lostShard,
+  type State,
+  type Stores,
+} from "./stores.ts";
 
 const intervalMs = 1_000;
 /** The shards whose keys have to wait at the same time. */
@@ -68,7 +77,7 @@ export class Mover {
     for (const address of this.#map.stores) this.#stores.at(address);
     const place = { store, epoch: (before?.epoch ?? 0) + 1, from: before?.store ?? "" };
     // If the new store does not answer, this fails, and the shard stays where it is.
-    if (!(await acceptShard(this.#stores.at(store), shard, place.epoch))) {
+    if (!(await acceptShard(this.#stores.at(store), shard, place.epoch, this.#map.residentOf(store)))) {
       // A changed entry in the map means that another gateway has begun to move the shard.
       if (await this.#map.hasChanged(shard, before)) return undefined;
       throw new Error(`${store} refuses shards: it belongs to another map, or has two addresses in the list`);
@@ -80,11 +89,13 @@ export class Mover {
     const { epoch, from } = place;
     const target = this.#stores.at(place.store);
     const source = from === "" ? undefined : this.#stores.at(from);
+    // The keys that the source still has are copied again.
+    if ((await this.#isGivenUp(place.store)) && !(await this.#map.hasChanged(shard, place))) {
+      await acceptShard(target, shard, epoch);
+    }
+    // A repeated copy has the same epoch, so the state does not show whether the target still has this one.
+    const keepsCopy = await keepsData(target);
     if (source !== undefined) {
-      // If a removed target has lost its data, the keys that the source still has are copied again.
-      if (!this.#map.stores.includes(place.store) && !(await this.#map.hasChanged(shard, place))) {
-        await acceptShard(target, shard, epoch);
-      }
       await changeState(source, shard, ["open", epoch - 1], ["closed", epoch]);
       // The check after the copy is not enough: the source may get its data back just before that one.
       await this.#checkSource(from, shard, epoch);
@@ -98,9 +109,9 @@ export class Mover {
       }
       await this.#checkSource(from, shard, epoch);
     }
-    await changeState(target, shard, ["arriving", epoch], ["open", epoch]);
+    await changeState(target, shard, ["arriving", epoch], ["open", epoch], keepsCopy);
+    await this.#check(place.store, shard, "open", epoch);
     if (source !== undefined) {
-      await this.#check(place.store, shard, "open", epoch);
       const page = { prefix: `keys/${shard}/`, keysOnly: true, pageSize: deletesAtOnce };
       for await (const { keyValues } of source.rangePages(page)) {
         const success = keyValues.map(({ key }) => ({ type: "delete", key }) as const);
@@ -110,16 +121,18 @@ export class Mover {
     await this.#map.changePlace(shard, place, { store: place.store, epoch });
   }
 
-  /** If a removed source has lost its data, its keys are given up. */
+  /** The mark is in the empty store, not in the map, so that it does not apply to a later loss at the same address. */
+  async #isGivenUp(store: string): Promise<boolean> {
+    if (this.#map.stores.includes(store)) return false;
+    return (await this.#stores.at(store).getText("given-up")) !== undefined;
+  }
+
   async #checkSource(store: string, shard: string, epoch: number): Promise<void> {
-    if (this.#map.stores.includes(store)) await this.#check(store, shard, "closed", epoch);
+    if (!(await this.#isGivenUp(store))) await this.#check(store, shard, "closed", epoch);
   }
 
   /** A step does nothing if another gateway was faster, but also if the store has lost its data. */
   async #check(store: string, shard: string, state: State, epoch: number): Promise<void> {
-    if (await hasReached(this.#stores.at(store), shard, state, epoch)) return;
-    throw new Error(
-      `${store} has lost shard ${shard}: start it with its data, or take it off the list to give its keys up`,
-    );
+    if (!(await hasReached(this.#stores.at(store), shard, state, epoch))) throw lostShard(store, shard);
   }
 }

@@ -1,4 +1,4 @@
-import { type Keyspace, PrefixCache } from "@rstore/client";
+import { type Compare, type Keyspace, PrefixCache } from "@rstore/client";
 import { chooseStore, shards } from "./shards.ts";
 
 /** Where a shard is. */
@@ -9,6 +9,11 @@ export interface Place {
   readonly epoch: number;
   /** While the shard is moved: the store that it comes from, or "" if it is new. */
   readonly from?: string;
+}
+
+/** A shard with its place. */
+export interface Resident extends Place {
+  readonly shard: string;
 }
 
 /**
@@ -45,16 +50,34 @@ export class ShardMap {
     return text === undefined ? undefined : (JSON.parse(text) as Place);
   }
 
+  /** Any shard that has arrived in the store. */
+  residentOf(store: string): Resident | undefined {
+    for (const shard of shards) {
+      const place = this.place(shard);
+      if (place?.store === store && place.from === undefined) return { ...place, shard };
+    }
+    return undefined;
+  }
+
   /** Asks the store, because the copy may be outdated. */
   async hasChanged(shard: string, before: Place | undefined): Promise<boolean> {
     return (await this.#store.getText(`shards/${shard}`)) !== JSON.stringify(before);
   }
 
-  /** Returns false if another gateway has changed the place. */
+  /** Returns false if another gateway has changed the place, or if the list no longer asks for a new move. */
   async changePlace(shard: string, before: Place | undefined, after: Place): Promise<boolean> {
     const key = `shards/${shard}`;
+    const compares: Compare[] = [
+      before === undefined ? { key, exists: false } : { key, value: JSON.stringify(before) },
+    ];
+    if (after.from !== undefined) {
+      // A removed store may be deleted as soon as it has no shards, so no move to it may begin later.
+      const list = this.#cache.get("stores");
+      if (list === undefined || chooseStore(shard, this.stores) !== after.store) return false;
+      compares.push({ key: "stores", value: list.value });
+    }
     const { succeeded } = await this.#store.txn({
-      compares: [before === undefined ? { key, exists: false } : { key, value: JSON.stringify(before) }],
+      compares,
       success: [{ type: "put", key, value: JSON.stringify(after) }],
     });
     return succeeded;

@@ -9,7 +9,7 @@ import {
 } from "@rstore/client";
 import type { Place, ShardMap } from "./shard-map.ts";
 import { shardOf } from "./shards.ts";
-import { hasState, type Stores } from "./stores.ts";
+import { hasState, howToGiveUp, type Stores } from "./stores.ts";
 
 const timeoutMs = 5_000;
 const retryMs = 20;
@@ -32,15 +32,18 @@ export class ShardedKeys {
     const shard = shardOf(key);
     const operation = operationOn(Buffer.concat([Buffer.from(`keys/${shard}/`), key]));
     const deadlineMs = performance.now() + timeoutMs;
-    for (;;) {
+    for (let attempt = 0; ; attempt++) {
       const place = this.#map.place(shard);
       const leftMs = deadlineMs - performance.now();
       if (leftMs <= 0) throw new RstoreError("unavailable", whyUnavailable(shard, place));
       if (place !== undefined) {
+        // The source of a move serves the shard until it closes it, which a full store can't.
+        const { store, epoch } =
+          place.from && attempt % 2 === 1 ? { store: place.from, epoch: place.epoch - 1 } : place;
         // If the map is outdated, the store has the shard in another state, and does nothing.
-        const compares = [hasState(shard, "open", place.epoch)];
+        const compares = [hasState(shard, "open", epoch)];
         const answer = await this.#stores
-          .at(place.store)
+          .at(store)
           .txn({ compares, success: [operation] }, { timeoutMs: leftMs });
         if (answer.succeeded) return { header: answer.header, result: answer.results[0] };
       }
@@ -53,5 +56,5 @@ function whyUnavailable(shard: string, place: Place | undefined): string {
   if (place === undefined) return "there is no store for this key yet: see GET /status";
   const { store, from } = place;
   if (from !== undefined) return `the key waits for the move of shard ${shard} to ${store}: see GET /status`;
-  return `the map has shard ${shard} in ${store}, which does not serve it. This gateway's copy of the map is outdated if it can't reach the map's store. If ${store} has lost its data, restore it, or take it off the list to give its keys up`;
+  return `the map has shard ${shard} in ${store}, which does not serve it. This gateway's copy of the map is outdated if it can't reach the map's store. If ${store} has lost its data, restore it, or ${howToGiveUp}`;
 }

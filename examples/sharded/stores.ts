@@ -1,4 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { Client, type Compare, type Keyspace } from "@rstore/client";
+import type { Resident } from "./shard-map.ts";
 
 /** Whether a store serves a shard. It is open in at most one store. */
 export type State = "arriving" | "open" | "closed";
@@ -8,6 +10,8 @@ export type State = "arriving" | "open" | "closed";
  *
  *     states/7f       the state of a shard, with the epoch of the move that led to it, such as "open 3"
  *     keys/7f/name    a key
+ *     id              a random text, which is another one after the store has lost its data
+ *     given-up        put by a person who accepts that loss
  *
  * Every read and write of a key compares the state in the same transaction.
  */
@@ -33,6 +37,18 @@ export function hasState(shard: string, state: State, epoch: number): Compare {
   return { key: `states/${shard}`, value: `${state} ${epoch}` };
 }
 
+/** A condition that holds until the store loses the data that it has now. */
+export async function keepsData(store: Keyspace): Promise<Compare> {
+  const value = await store.getText("id");
+  return value === undefined ? { key: "id", exists: false } : { key: "id", value };
+}
+
+export function lostShard(address: string, shard: string): Error {
+  return new Error(`${address} has lost shard ${shard}: start it with its data, or ${howToGiveUp}`);
+}
+
+export const howToGiveUp = "give its keys up: take it off the list, and put the key sharded/given-up into it";
+
 function parseState(text = "closed 0"): { readonly state: State; readonly epoch: number } {
   const [state, epoch] = text.split(" ");
   return { state: state as State, epoch: Number(epoch) };
@@ -49,25 +65,41 @@ export async function hasReached(
   return found.epoch > epoch || (found.epoch === epoch && found.state === state);
 }
 
-/** Sets the state `arriving`. Returns false if the shard is open in the store, or has a later epoch. */
-export function acceptShard(store: Keyspace, shard: string, epoch: number): Promise<boolean> {
+/**
+ * Sets the state `arriving`. Returns false if the shard is open in the store, or has a later epoch. Throws if the store
+ * lacks `resident`, a shard that the map has there.
+ */
+export function acceptShard(
+  store: Keyspace,
+  shard: string,
+  epoch: number,
+  resident?: Resident,
+): Promise<boolean> {
   return store.transact(async (tx) => {
+    if (
+      resident !== undefined &&
+      parseState(await tx.getText(`states/${resident.shard}`)).epoch < resident.epoch
+    ) {
+      throw lostShard(resident.store, resident.shard);
+    }
     const found = parseState(await tx.getText(`states/${shard}`));
     if (found.state === "open" || found.epoch > epoch) return false;
+    if ((await tx.getText("id")) === undefined) tx.put("id", randomUUID());
     tx.put(`states/${shard}`, `arriving ${epoch}`);
     return true;
   });
 }
 
-/** Does nothing if the shard has another state than `from`. */
+/** Does nothing if the shard has another state than `from`, or if one of the `conditions` does not hold. */
 export async function changeState(
   store: Keyspace,
   shard: string,
   [from, fromEpoch]: readonly [State, number],
   [to, toEpoch]: readonly [State, number],
+  ...conditions: readonly Compare[]
 ): Promise<void> {
   await store.txn({
-    compares: [hasState(shard, from, fromEpoch)],
+    compares: [hasState(shard, from, fromEpoch), ...conditions],
     success: [{ type: "put", key: `states/${shard}`, value: `${to} ${toEpoch}` }],
   });
 }

@@ -1,15 +1,15 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Keyspace } from "@rstore/client";
+import { type Keyspace, textFrom } from "@rstore/client";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { adoptStores } from "../../examples/sharded/kubernetes.ts";
 import type {} from "../../examples/sharded/main.ts";
 import { Mover } from "../../examples/sharded/mover.ts";
 import { ShardMap } from "../../examples/sharded/shard-map.ts";
 import { ShardedKeys } from "../../examples/sharded/sharded-keys.ts";
-import { chooseStore, shardOf } from "../../examples/sharded/shards.ts";
-import { Stores } from "../../examples/sharded/stores.ts";
+import { chooseStore, shardOf, shards } from "../../examples/sharded/shards.ts";
+import { acceptShard, Stores } from "../../examples/sharded/stores.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest, useCluster } from "../cluster/use-cluster.ts";
@@ -210,76 +210,159 @@ describe("examples/sharded", () => {
     );
   });
 
-  describe("when an empty store answers in place of a store during a move", () => {
-    const shard = "00";
+  describe("the move of a shard", () => {
+    const name = Buffer.from("name");
+    const shard = shardOf(name);
     const to = chooseStore(shard, ["a", "b"])!;
     const from = to === "a" ? "b" : "a";
     const key = `keys/${shard}/name`;
+    const state = `states/${shard}`;
 
-    /** A move after its second step. `isEmpty` is asked for each call to a store. */
-    async function beginMove(prefix: string, isEmpty: (address: string) => boolean) {
-      const at = (name: string) => store().client().prefix(`${prefix}/${name}/`);
-      await at(from).put(`states/${shard}`, "open 1");
+    /** Runs before each call to a store. `call` has the method and its arguments. It may name another store to answer. */
+    type Intercept = (address: string, call: string) => string | undefined | Promise<string | undefined>;
+
+    async function prepareMove(step: 0 | 2) {
+      const root = store().client().prefix(`${crypto.randomUUID()}/`);
+      const at = (address: string) => root.prefix(`${address}/`);
+      const others = shards.filter((one) => one !== shard).map((one) => `states/${one}`);
+      await Promise.all([from, to].flatMap((address) => others.map((one) => at(address).put(one, "open 1"))));
+      await at(from).put(state, "open 1");
       await at(from).put(key, "Alice");
-      await at(to).put(`states/${shard}`, "arriving 2");
+      if (step === 2) await acceptShard(at(to), shard, 2);
       await at("map").put("stores", "a b");
-      await at("map").putJson(`shards/${shard}`, { store: to, epoch: 2, from });
-      const map = await ShardMap.open(at("map"));
-      const place = map.place.bind(map);
-      // The other shards need no move.
-      map.place = (one) => (one === shard ? place(one) : { store: chooseStore(one, map.stores)!, epoch: 1 });
-      const replaceable = (address: string) =>
-        new Proxy(at(address), {
-          get(real, method: "txn") {
-            const keys: Keyspace = isEmpty(address) ? at("empty") : real;
-            return keys[method].bind(keys);
-          },
-        });
-      return { at, map, mover: new Mover(map, { at: replaceable } as Stores) };
+      const first = step === 2 ? { store: to, epoch: 2, from } : { store: from, epoch: 1 };
+      await at("map").putJson(`shards/${shard}`, first);
+      const openMap = async () => {
+        const map = await ShardMap.open(at("map"));
+        const place = map.place.bind(map);
+        // The other shards need no move.
+        map.place = (one) =>
+          one === shard ? place(one) : { store: chooseStore(one, map.stores)!, epoch: 1 };
+        return map;
+      };
+      /** One round of a new gateway. Resolves to its problem. */
+      const settle = async (intercept?: Intercept) => {
+        const intercepted = (address: string) => {
+          const choose = async (...call: unknown[]) =>
+            at((await intercept?.(address, JSON.stringify(call))) ?? address);
+          return {
+            txn: async (txn) => (await choose("txn", txn)).txn(txn),
+            transact: async (run) => (await choose("transact")).transact(run),
+            getText: async (one) => (await choose("getText", one)).getText(one),
+            async *rangePages(range) {
+              yield* (await choose("rangePages", range)).rangePages(range);
+            },
+          } as Keyspace;
+        };
+        const mover = new Mover(await openMap(), { at: intercepted } as Stores);
+        await mover.settleAll();
+        return mover.problem;
+      };
+      const gateway = async () => new ShardedKeys(await openMap(), { at } as Stores);
+      const read = async () => {
+        const { result } = await (await gateway()).run(name, (stored) => ({ type: "get", key: stored }));
+        return result.keyValue && textFrom(result.keyValue.value);
+      };
+      const giveUp = async (address: string) => {
+        await root.delete(`${address}/`, { prefix: true });
+        await at(address).put("given-up", "yes");
+        await at("map").put("stores", address === to ? from : to);
+      };
+      return { at, settle, gateway, read, giveUp };
+    }
+
+    /** An empty store answers at the address, from the first call with `first` to the next one with `last`. */
+    function emptied(address: string, first = "", last?: string): Intercept {
+      let hasBegun = false;
+      let hasEnded = false;
+      return (one, call) => {
+        if (one !== address || hasEnded) return undefined;
+        hasBegun ||= call.includes(first);
+        hasEnded = hasBegun && last !== undefined && call.includes(last);
+        return hasBegun ? "empty" : undefined;
+      };
     }
 
     it.each([
-      { name: "target", address: to, first: 0, last: Infinity },
-      { name: "target, only for the copy", address: to, first: 0, last: 0 },
-      { name: "target, after the copy", address: to, first: 1, last: Infinity },
-      { name: "source", address: from, first: 0, last: Infinity },
-      { name: "source, after the shard was closed", address: from, first: 2, last: Infinity },
-    ])("keeps the keys until the store is back: $name", async ({ name, address, first, last }) => {
-      let call = -1;
-      let isBack = false;
-      const isEmpty = (one: string) => !isBack && one === address && ++call >= first && call <= last;
-      const { at, mover } = await beginMove(name, isEmpty);
-      await mover.settleAll();
-      const { problem } = mover;
-      isBack = true;
-      await mover.settleAll();
-      expect(await at(to).getText(key)).toBe("Alice");
-      expect(await at(to).getText(`states/${shard}`)).toBe("open 2");
-      expect(problem).toContain(`${address} has lost shard ${shard}`);
-      expect(mover.problem).toBeUndefined();
-    });
+      { name: "target", address: to },
+      { name: "target, only for the copy", address: to, first: "arriving 2", last: "arriving 2" },
+      { name: "target, after the copy", address: to, first: "open 2" },
+      { name: "target that is being removed", address: to, list: from },
+      { name: "source", address: from },
+      { name: "source, after the shard was closed", address: from, first: "rangePages" },
+      { name: "source that is being removed", address: from, list: to },
+    ])(
+      "keeps the keys until an empty store has its data again: $name",
+      async ({ address, first, last, list }) => {
+        const { at, settle, read } = await prepareMove(2);
+        if (list !== undefined) await at("map").put("stores", list);
+        const problem = await settle(emptied(address, first, last));
+        expect(await settle()).toBeUndefined();
+        expect(await read()).toBe("Alice");
+        expect(await at(to).getText(state)).toBe("open 2");
+        expect(problem).toContain(`${address} has lost shard ${shard}`);
+      },
+    );
 
     it("keeps the keys if the source is back just after the gateway has read the empty store", async () => {
-      let calls = 0;
-      const { at, mover } = await beginMove("back", (one) => one === from && ++calls <= 2);
-      await at(from).put(`states/${shard}`, "closed 2");
-      await mover.settleAll();
-      await mover.settleAll();
+      const { at, settle } = await prepareMove(2);
+      await at(from).put(state, "closed 2");
+      await settle(emptied(from, "", "rangePages"));
+      await settle();
       expect(await at(to).getText(key)).toBe("Alice");
+    });
+
+    it("does not begin if the target has lost its other shards", async () => {
+      const { at, settle } = await prepareMove(0);
+      const problem = await settle(emptied(to));
+      expect(await at(from).getText(key)).toBe("Alice");
+      expect(problem).toContain(`${to} has lost shard`);
     });
 
     it.each([
       { name: "target", lost: to, left: from, value: "Alice" },
       { name: "source", lost: from, left: to, value: undefined },
-    ])("serves the shard again after the $name is taken off the list", async ({ lost, left, value }) => {
-      const { at, map, mover } = await beginMove(`without ${lost}`, (one) => one === lost);
-      await map.setStores([left]);
-      await eventually("the shard is in the remaining store", async () => {
-        await mover.settleAll();
-        return map.describe().stores[lost] === undefined;
+    ])("ends in the other store after the $name is given up", async ({ lost, left, value }) => {
+      const { at, settle, read, giveUp } = await prepareMove(2);
+      await giveUp(lost);
+      await settle();
+      await settle();
+      expect(await at(left).getText(state)).toMatch(/^open/);
+      expect(await read()).toBe(value);
+    });
+
+    it("is not finished by a stalled gateway whose copy was lost", async () => {
+      const { settle, read, giveUp } = await prepareMove(2);
+      await settle(async (_, call) => {
+        if (!call.includes("open 2")) return undefined;
+        await giveUp(to);
+        // Another gateway repeats the move, but has copied nothing yet.
+        await settle((address) => (address === from ? Promise.reject(new Error("killed")) : undefined));
+        return undefined;
       });
-      expect(await at(left).getText(`states/${shard}`)).toMatch(/^open/);
-      expect(await at(left).getText(key)).toBe(value);
+      await settle();
+      expect(await read()).toBe("Alice");
+    });
+
+    it("is not begun by a stalled gateway after the target was removed", async () => {
+      const { at, settle } = await prepareMove(0);
+      await settle(async () => void (await at("map").put("stores", from)));
+      expect(await at("map").getJson(`shards/${shard}`)).toEqual({ store: from, epoch: 1 });
+    });
+
+    it("is not begun by a gateway whose copy of the list has changed since the first step", async () => {
+      const { at } = await prepareMove(0);
+      await at("map").put("stores", from);
+      const map = await ShardMap.open(at("map"));
+      expect(await map.changePlace(shard, map.place(shard), { store: to, epoch: 2, from })).toBe(false);
+    });
+
+    it("lets the source serve the keys until it has closed the shard, which a full store can't", async () => {
+      const { settle, gateway, read } = await prepareMove(2);
+      expect(await read()).toBe("Alice");
+      await (await gateway()).run(name, (stored) => ({ type: "put", key: stored, value: "Bob" }));
+      await settle();
+      expect(await read()).toBe("Bob");
     });
   });
 
