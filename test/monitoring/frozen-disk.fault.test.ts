@@ -46,7 +46,7 @@ describe.skipIf(announced(missing))("a leader whose disk hangs", { timeout: 240_
     expect(alert.labels).toMatchObject({ ...storeLabels, replica: leader.name });
     await eventually("it ends", () => leader.log().includes('"msgId":"replica.fatal"'), patience);
     expect(leader.log()).toMatch(
-      /"exitCode":75,"message":"a write to \w+\/ did not reach the disk within 30 s"/,
+      /"exitCode":75,"message":"a write to \w+\/ did not reach the disk within 30 s;/,
     );
 
     await disk.thaw();

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { type GuardOptions, guardWrite } from "./guard-write.ts";
-import { FULL_DISK_ADVICE, isDamage, isFull, isOfLmdb } from "./io-error.ts";
+import { FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isDamage, isFull, isOfLmdb } from "./io-error.ts";
 import type { EngineTable, EngineView, Machine, TableEngine } from "./machine.types.ts";
 import { StorageError, type StorageUsage } from "./types.ts";
 
@@ -94,7 +94,7 @@ export class Environment {
     }
     const advice = isOfLmdb(cause)
       ? ". Start again: if this repeats, the replica checks the file for damage"
-      : "";
+      : `; ${FAILED_DISK_ADVICE}`;
     return gate.raise("diskFailed", `a write to ${name}/ failed: ${describe(cause)}${advice}`, cause);
   }
 

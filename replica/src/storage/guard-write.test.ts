@@ -33,7 +33,9 @@ it("a process that was suspended during a write goes on", async () => {
 
 it("a write that takes too long ends the process", async () => {
   const { timers, written } = write();
-  const ended = expect(written).rejects.toThrow("did not reach the disk within 30 s");
+  const ended = expect(written).rejects.toThrow(
+    "did not reach the disk within 30 s; look at the disk (dmesg)",
+  );
   for (let slice = 0; slice < 30; slice++) timers.shift()!();
   await ended;
 });

@@ -1,5 +1,5 @@
 import type { FatalGate } from "./fatal-gate.ts";
-import { FULL_DISK_ADVICE, isFull } from "./io-error.ts";
+import { FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isFull } from "./io-error.ts";
 import type { StorageFaults } from "./types.ts";
 
 export interface GuardOptions {
@@ -24,7 +24,8 @@ export function guardWrite(
   return new Promise((resolve, reject) => {
     const cancel = afterSlices(after, commitDeadlineMs, () => {
       const seconds = commitDeadlineMs / 1000;
-      reject(gate.raise("diskFailed", `a write to ${folder}/ did not reach the disk within ${seconds} s`));
+      const late = `a write to ${folder}/ did not reach the disk within ${seconds} s`;
+      reject(gate.raise("diskFailed", `${late}; ${FAILED_DISK_ADVICE}`));
     });
     const environment = folder === "log" ? "raft" : folder;
     const written = faults.beforeCommit ? faults.beforeCommit(environment).then(write) : write();
@@ -66,5 +67,5 @@ export function raiseWriteFailure(gate: FatalGate, cause: unknown): Error {
     return gate.raise("diskFull", `the disk is full: a write to log/ failed; ${FULL_DISK_ADVICE}`, cause);
   }
   const message = cause instanceof Error ? cause.message : String(cause);
-  return gate.raise("diskFailed", `a write to log/ failed: ${message}`, cause);
+  return gate.raise("diskFailed", `a write to log/ failed: ${message}; ${FAILED_DISK_ADVICE}`, cause);
 }

@@ -219,6 +219,6 @@ it("ends the process, and names the cause, if the disk refuses a write of the co
   await directory!.log.append({ hardState: undefined, entries: entriesOf(901, 1500, 2, 2000) });
   await expect(directory!.moveLog()).rejects.toMatchObject({ reason: "diskFailed" });
   expect(fatal.map(({ message }) => message)).toEqual([
-    "the log could not be moved: a write to log/ failed: EIO",
+    "the log could not be moved: a write to log/ failed: EIO; look at the disk (dmesg)",
   ]);
 });
