@@ -163,23 +163,27 @@ export async function stopsOperatorWithoutElection({ kubectl, server }: World): 
 export async function warnsOfDroppedNamespaces({ kubectl, server }: World): Promise<void> {
   const namespace = "chart-dropped";
   await kubectl.apply(restrictedNamespace(namespace));
-  const metadata = { name: "example", namespace };
-  const spec = { replicas: 1, paused: true };
-  await kubectl.apply({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata, spec });
-  const droppedFrom = async (watchNamespaces: string[], ...more: string[]) => {
+  // A refused lookup fails an upgrade, and the owner of a release needs no right to stores.
+  const user = "chart-owner";
+  const readable =
+    "deployments,services,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crd";
+  await kubectl.run("create", "clusterrole", user, "--verb=get", `--resource=${readable}`);
+  await kubectl.run("create", "clusterrolebinding", user, `--clusterrole=${user}`, `--user=${user}`);
+  const droppedFrom = async (watchNamespaces: string[]) => {
     const values = { replicas: 0, watchNamespaces };
     await kubectl.applyText(await renderChart({ ...release, namespace, values }, "deployment.yaml"));
-    const cluster = [`--kubeconfig=${server.kubeconfig}`, `--namespace=${namespace}`];
-    const flags = ["--dry-run=server", "--take-ownership", "--set=watchNamespaces={default}", ...more];
+    const cluster = [
+      `--kubeconfig=${server.kubeconfig}`,
+      `--kube-as-user=${user}`,
+      `--namespace=${namespace}`,
+    ];
+    const flags = ["--dry-run=server", "--take-ownership", "--set=watchNamespaces={default}"];
     const output = await helm("install", release.name, chartFolder, ...cluster, ...flags);
-    return /no longer watches these namespaces: (.*)\./.exec(output)?.[1]?.split(", ");
+    return /no longer watches these namespaces: (.*)\./.exec(output)?.[1];
   };
-  expect(await droppedFrom(["one", "default", "two"])).toEqual(["one", "two"]);
+  expect(await droppedFrom(["one", "default", "two"])).toBe("one, two");
   expect(await droppedFrom(["default"])).toBeUndefined();
-  expect(await droppedFrom([])).toContain(namespace);
-  // The owner of a release without ClusterRoles may lack the right to list all stores.
-  expect(await droppedFrom([], "--set=rbac.readNodes=false")).toBeUndefined();
-  await kubectl.run("delete", "rstore", metadata.name, `--namespace=${namespace}`);
+  expect(await droppedFrom([])).toBe("all except default");
 }
 
 export async function refusesValues(values: object, message: RegExp): Promise<void> {
