@@ -89,7 +89,7 @@ export class Mover {
     const { epoch, from } = place;
     const target = this.#stores.at(place.store);
     const source = from === "" ? undefined : this.#stores.at(from);
-    // The keys that the source still has are copied again.
+    // If the target was given up, the keys that the source still has are copied again.
     if ((await this.#isGivenUp(place.store)) && !(await this.#map.hasChanged(shard, place))) {
       await acceptShard(target, shard, epoch);
     }

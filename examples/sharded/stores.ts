@@ -10,7 +10,7 @@ export type State = "arriving" | "open" | "closed";
  *
  *     states/7f       the state of a shard, with the epoch of the move that led to it, such as "open 3"
  *     keys/7f/name    a key
- *     id              a random text, which is another one after the store has lost its data
+ *     id              a random text, which changes when the store loses its data
  *     given-up        put by a person who accepts that loss
  *
  * Every read and write of a key compares the state in the same transaction.

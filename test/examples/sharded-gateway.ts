@@ -34,7 +34,8 @@ export class ShardedGateway {
     await eventually("all shards are where they belong", async () => {
       const status = await this.status();
       const used = Object.keys(status.stores).filter((store) => status.stores[store]! > 0);
-      return status.toMove === 0 && used.sort().join() === [...stores].sort().join();
+      if (status.toMove === 0 && used.sort().join() === [...stores].sort().join()) return true;
+      throw new Error(JSON.stringify(status));
     });
   }
 
