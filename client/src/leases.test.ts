@@ -100,3 +100,23 @@ test("a lease without answers is lost after its TTL, and its renewals are not re
   await vi.advanceTimersByTimeAsync(60_000);
   expect(attempts).toHaveLength(2);
 });
+
+test("a lease is lost one TTL after its last answered renewal was sent", async () => {
+  const { attempts, leases } = slowCluster((): number =>
+    attempts.length === 1 ? 1_000 : Number.POSITIVE_INFINITY,
+  );
+  const { signal } = await leases.grant({});
+  while (attempts.length === 0) await vi.advanceTimersToNextTimerAsync();
+  await vi.advanceTimersByTimeAsync(8_999);
+  expect(signal.aborted).toBe(false);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(signal.aborted).toBe(true);
+});
+
+test("a lease is lost before its TTL has passed if a renewal finds that it has ended", async () => {
+  const ended: bigint[] = [];
+  const lease = await leases(ended).grant({ ttlMs: 4_000 });
+  ended.push(lease.id);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(lease.signal.reason).toMatchObject({ message: "lease 1 has ended, and its keys were deleted" });
+});

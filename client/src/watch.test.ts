@@ -7,6 +7,7 @@ import { type Client, PrefixCache, RstoreError, textFrom } from "./index.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
 
+/** Without keys, the replica reports progress. */
 type Events = { readonly revision: bigint; readonly keys: string; readonly partial?: boolean };
 
 /** Runs a watch against a replica that sends these events and closes the connection after each list. */
@@ -23,7 +24,8 @@ async function watched(streams: readonly (readonly Events[])[]) {
         const events = [...keys].map((key) => ({
           keyValue: { key: new TextEncoder().encode(key), modRevision: revision, version: 1n },
         }));
-        yield { response: { case: "events", value: { id, revision, events, partial } } };
+        if (keys === "") yield { response: { case: "progress", value: { revision } } };
+        else yield { response: { case: "events", value: { id, revision, events, partial } } };
       }
       throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
     },
@@ -113,6 +115,13 @@ describe("a watch whose stream fails", () => {
       ],
       "abcd",
       [0n, 7n, 7n, 7n],
+    ],
+    ["after progress", [[{ revision: 7n, keys: "" }], [{ revision: 9n, keys: "a" }]], "a", [0n, 8n]],
+    [
+      "after progress that is before its start",
+      [[{ revision: 2n, keys: "" }], [{ revision: 9n, keys: "a" }]],
+      "a",
+      [0n, 5n],
     ],
     ["before anything came", [[], [{ revision: 9n, keys: "a" }]], "a", [0n, 5n]],
   ])("%s goes on there", async (_where, streams, keys, starts) => {

@@ -164,6 +164,15 @@ describe("leader election (E17)", () => {
     expect(calls).toBe(3);
   });
 
+  it("releases a lease whose version has changed since the last answered renewal", async () => {
+    const a = candidate("a");
+    a.election.start();
+    await clock.advance(1);
+    await giveLeaseTo("a");
+    await a.election.stop();
+    expect(lease().spec?.holderIdentity).toBe("");
+  });
+
   it("stops soon even if a call hangs", async () => {
     const a = candidate("a");
     a.election.start();

@@ -93,6 +93,18 @@ describe("a key in the queue", () => {
     expect(failures.at(-1)).toEqual({ key: "a", retryInMs: 100 });
   });
 
+  it("keeps its delay when another key succeeds", async () => {
+    const queue = queueOf();
+    queue.add("a");
+    queue.add("b");
+    jobs[0]!.fail();
+    jobs[1]!.end();
+    await clock.advance(1000);
+    jobs[2]!.fail();
+    await clock.advance(0);
+    expect(failures.map(({ retryInMs }) => retryInMs)).toEqual([100, 200]);
+  });
+
   it("returns after the requested delay, or once when it is added earlier", async () => {
     const queue = queueOf();
     queue.add("a");
@@ -109,8 +121,10 @@ describe("a key in the queue", () => {
   it("keeps the earlier of two delays", async () => {
     const queue = queueOf();
     queue.addAfter("a", 100);
-    queue.addAfter("a", 500);
     queue.addAfter("a", 50);
+    queue.addAfter("a", 500);
+    await clock.advance(50);
+    jobs[0]!.end();
     await clock.advance(1000);
     expect(jobs.map(({ startedMs }) => startedMs)).toEqual([50]);
   });

@@ -44,6 +44,11 @@ describe("the rights that a write needs (D8)", () => {
       txn({ success: [put("a")], failure: [put("b")] }),
       ["write a", "write b"],
     ],
+    [
+      "puts with leases in a transaction",
+      txn({ success: [put("a", { lease: 7n })], failure: [put("b", { lease: 8n })] }),
+      ["write a", "write-leased 7", "write b", "write-leased 8"],
+    ],
     ["a read in a transaction", txn({ success: [range] }), ["read a"]],
     [
       "an inner transaction",

@@ -19,7 +19,9 @@ function build(spec: ReplicatedStoreSpec, ofImage = image) {
   );
   const { labels, ...others } = template.metadata ?? {};
   const { "rstore.dev/template-hash": marked, ...unmarked } = labels ?? {};
-  return { hash, marked, template: { ...template, metadata: { ...others, labels: unmarked } } };
+  // With either hash in it, the template would differ even after an edit that does not reach the pod.
+  const { "rstore.dev/template-meaning": _meaning, ...annotations } = others.annotations ?? {};
+  return { hash, marked, template: { ...template, metadata: { ...others, labels: unmarked, annotations } } };
 }
 
 const edits: Readonly<Record<string, ReplicatedStoreSpec>> = {
