@@ -287,8 +287,10 @@ function reportFrom(text: string, nowSeconds: number): Report {
       return { ...member, directory: "denied" };
     case "foreign":
       return { ...member, clusterId: "c2" };
-    default:
+    case "member":
       return member;
+    default:
+      throw new Error(`unknown report "${text}": SlotScenario lists the values of "says"`);
   }
 }
 

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { type Document, parseAllDocuments } from "yaml";
 import { describeStep } from "../../testing/describe-step.ts";
 import { inputFromScenario, type Scenario } from "../../testing/scenario.ts";
+import { unknownFields } from "../../testing/unknown-fields.ts";
 import { statusFrom } from "../status/status.ts";
 import type { PlanInput } from "./observation.ts";
 import { plan } from "./plan.ts";
@@ -33,7 +34,8 @@ for (const name of globSync("*.yaml", { cwd: folder }).sort()) {
   });
   if (isUpdate) writeFileSync(path, printGolden(documents));
   describe(`plan ${name}`, () => {
-    it.each(cases)("$title", ({ golden, actual }) => {
+    it.each(cases)("$title", ({ given, golden, actual }) => {
+      expect(unknownFields(given), "operator/testing/scenario.ts has the fields of `given`").toEqual([]);
       if (!isUpdate)
         expect(actual, "if the difference is intended, UPDATE_PLANS=1 writes it").toEqual(golden);
     });

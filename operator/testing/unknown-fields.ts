@@ -1,0 +1,87 @@
+import { statusSchema } from "../src/api/v1alpha1/status-schema.ts";
+import type { PlanSpec } from "../src/plan/observation.ts";
+import type { ConfigurationScenario, Scenario, SlotScenario } from "./scenario.ts";
+
+type Fields<T> = Readonly<Record<keyof T, true>>;
+
+const scenario: Fields<Scenario> = {
+  now: true,
+  generation: true,
+  namespace: true,
+  deleting: true,
+  spec: true,
+  status: true,
+  slots: true,
+  configuration: true,
+  template: true,
+  handovers: true,
+  refused: true,
+  budget: true,
+  obstacles: true,
+  drift: true,
+};
+
+const spec: Fields<PlanSpec> = {
+  replicas: true,
+  paused: true,
+  whenScaled: true,
+  whenDeleted: true,
+  replacementMode: true,
+  replaceAfterSeconds: true,
+  catchUpDeadlineSeconds: true,
+  drainsMayInterruptService: true,
+  restores: true,
+  recover: true,
+};
+
+const slot: Fields<SlotScenario> = {
+  says: true,
+  disconnected: true,
+  kept: true,
+  claim: true,
+  deleted: true,
+  local: true,
+  missingClass: true,
+  missingLabels: true,
+  replica: true,
+  ready: true,
+  readinessObstacle: true,
+  restores: true,
+  hash: true,
+  made: true,
+  warning: true,
+  node: true,
+  on: true,
+};
+
+const configuration: Fields<ConfigurationScenario> = {
+  index: true,
+  voters: true,
+  outgoing: true,
+  learners: true,
+  leader: true,
+  silentLeader: true,
+  dead: true,
+  behind: true,
+  joint: true,
+  committed: true,
+  removed: true,
+};
+
+const template: Fields<NonNullable<Scenario["template"]>> = { wanted: true, current: true };
+
+/** Finds misspelled fields in a scenario from YAML, which the compiler does not check. */
+export function unknownFields(given: Scenario): string[] {
+  const check = (path: string, part: object | null | undefined, known: object): string[] =>
+    Object.keys(part ?? {})
+      .filter((name) => !(name in known))
+      .map((name) => `${path}${name}`);
+  return [
+    ...check("", given, scenario),
+    ...check("spec.", given.spec, spec),
+    ...check("status.", given.status, statusSchema.shape),
+    ...check("configuration.", given.configuration, configuration),
+    ...check("template.", given.template, template),
+    ...(given.slots ?? []).flatMap((part, index) => check(`slots.${index}.`, part, slot)),
+  ];
+}
