@@ -67,7 +67,32 @@ const accessChanges: Samples<AccessChange, "action"> = {
   "delete-issuer": [{ issuer: "i" }, 3, "0c000c0169"],
 };
 
+type OptionalFields<Command> = Command extends unknown
+  ? { [Field in keyof Command]-?: object extends Pick<Command, Field> ? Field : never }[keyof Command]
+  : never;
+
+/** The digest is not stored, and a lease of 0 is left out. */
+type StoredOption = Exclude<OptionalFields<WriteOperation>, "digest"> | "lease";
+
+const put = { type: "put", key, value, lease: 0n, previous: false, expectedModRevision: undefined } as const;
+
+/** A new optional field needs a sample here. */
+const options: Record<StoredOption, Sample<WriteOperation>> = {
+  lease: [{ ...put, lease: 1n }, 3, "010401aa01bb0000000000000001"],
+  request: [
+    { ...put, request: { session: 1n, sequence: 3, floor: 2 } },
+    3,
+    "01100000000000000001030201aa01bb",
+  ],
+  caller: [{ ...put, caller: { user: "u", permissionsRevision: 2 } }, 3, "012001750201aa01bb"],
+  keepValue: [{ ...put, value: new Uint8Array(), keepValue: true }, 3, "014001aa00"],
+  keepLease: [{ ...put, keepLease: true }, 3, "018001aa01bb"],
+};
+
 const commands = [
+  ...Object.entries(options).map(([field, [operation, version, hex]]) => {
+    return { name: `${operation.type} with ${field}`, operation, version, hex };
+  }),
   ...Object.entries(operations).map(([type, [fields, version, hex]]) => {
     return { name: type, operation: { type, ...fields } as WriteOperation, version, hex };
   }),

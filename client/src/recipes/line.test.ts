@@ -93,6 +93,18 @@ test("a client whose key was deleted while it waited goes to the end of the line
   expect(leases).toHaveLength(2);
 });
 
+test("a client whose lease is lost does not wait for its predecessor before it joins the line again", async () => {
+  const lines = [[first, own], [own]];
+  const { store, leases } = storeWith(() => lines.shift()!);
+  const watch = (_: unknown, { signal }: { signal: AbortSignal }) => {
+    const ended = rejected(signal);
+    leases[0]!.abort(new RstoreError("lease-not-found", "lease 7 has ended"));
+    return { [Symbol.asyncIterator]: () => ({ next: () => ended }) };
+  };
+  await takeTurn({ ...store, watch } as unknown as Keyspace, line, () => {}, {});
+  expect(leases).toHaveLength(2);
+});
+
 test("the signal of a turn is aborted when the store says that the turn is lost", async () => {
   const { store } = storeWith(() => [own]);
   let given: Turn | undefined;
