@@ -51,13 +51,18 @@ export class Environment {
   }
 
   /**
-   * Reports damage and returns its error. A read of several steps may outlast `close`. Its failure says nothing about the
-   * file, which must not be marked as damaged.
+   * Reports damage and returns its error. A read also fails after `close`, and after a failed commit whose error is still
+   * to come. The file must then not be marked as damaged.
    */
   damaged(what: string, cause?: unknown): FatalError | StorageError {
-    if (!this.#isClosed) return this.options.damaged(what, cause);
-    const message = "the replica has closed its data, because it stops or is reset: use another one";
-    return new StorageError("closed", message, { cause });
+    if (this.#isClosed) {
+      const message = "the replica has closed its data, because it stops or is reset: use another one";
+      return new StorageError("closed", message, { cause });
+    }
+    if (!this.#engine.refusesReads()) return this.options.damaged(what, cause);
+    const { name, gate } = this.options;
+    const message = `a write to ${name}/ failed; ${FAILED_DISK_ADVICE} and its free space (df -h)`;
+    return gate.raise("diskFailed", message, cause);
   }
 
   /**

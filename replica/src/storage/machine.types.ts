@@ -86,6 +86,8 @@ export interface TableEngine {
    * progress. It should not change a key that it has put: with a large value, lmdb-js may then save a wrong free list (ADR 2).
    */
   batch(write: () => void): Promise<void>;
+  /** Whether a failed batch has made all reads fail. This can happen before the batch settles, and the file is intact. */
+  refusesReads(): boolean;
   /** A view at the newest commit, which does not change while it is open. */
   view(): EngineView;
   usage(): { readonly usedBytes: number; readonly fileBytes: number };

@@ -61,6 +61,10 @@ export class SimTableEngine implements TableEngine {
     return new SimEngineTable(this, name);
   }
 
+  refusesReads(): boolean {
+    return false;
+  }
+
   /** The tables for reads. Throws if they are damaged. */
   tables(view: EngineView | undefined): TableSet {
     const { state, file, path } = this.#parts;

@@ -13,6 +13,12 @@ const mapBytes = 64 * 1024 ** 3;
 
 const encodings = { keyEncoding: "binary", encoding: "binary" } as const;
 
+/** For lookups that only test whether LMDB can read. */
+const anyKey = Uint8Array.of(0);
+
+/** MDB_PANIC from a new read transaction, and EINVAL from one that lmdb-js could not renew. */
+const refusedReadCodes: ReadonlySet<unknown> = new Set([-30795, 22]);
+
 type LmdbDatabase = Database<Buffer, Uint8Array>;
 
 /** One LMDB environment with raw bytes and durable transactions only. */
@@ -58,6 +64,15 @@ export class LmdbEngine implements TableEngine {
         throw await batchCause(error);
       },
     );
+  }
+
+  refusesReads(): boolean {
+    try {
+      this.#root.getBinary(anyKey);
+      return false;
+    } catch (error) {
+      return refusedReadCodes.has((error as { code?: unknown }).code);
+    }
   }
 
   view(): EngineView {
@@ -128,6 +143,8 @@ class LmdbTable implements EngineTable {
       last = key as Buffer;
       yield [last, value];
     }
+    // If LMDB refuses to read, lmdb-js returns an empty range. A lookup throws.
+    if (last === undefined) this.get(anyKey, view);
     if (range.limit === undefined) this.#checkEnd(range, view, last);
   }
 

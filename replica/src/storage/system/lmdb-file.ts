@@ -1,8 +1,9 @@
-import { closeSync, fdatasyncSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fdatasyncSync, fstatSync, openSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import type { FileCheck, FileCheckOptions } from "../machine.types.ts";
 import { noPage, type PageFile, type TreeRoot, transactionOf } from "./lmdb-page.ts";
 import { findTreeDamage } from "./lmdb-tree.ts";
+import { readFully } from "./read-fully.ts";
 
 /*
  * Reading an LMDB data file without mapping it. LMDB trusts what it maps: a file that lacks pages ends the
@@ -50,7 +51,7 @@ export function decodeMeta(bytes: Buffer): MetaPage | undefined {
 
 function readAt(file: number, position: number, size: number): Buffer {
   const bytes = Buffer.alloc(size);
-  return bytes.subarray(0, readSync(file, bytes, 0, size, position));
+  return bytes.subarray(0, readFully(file, bytes, position));
 }
 
 function newestMeta(file: number): MetaPage | undefined {

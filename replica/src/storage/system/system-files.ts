@@ -1,4 +1,4 @@
-import { closeSync, constants, fsyncSync, openSync, readSync, writeFileSync } from "node:fs";
+import { closeSync, constants, fsyncSync, openSync, writeFileSync } from "node:fs";
 import {
   type FileHandle,
   open,
@@ -13,6 +13,7 @@ import {
 import { dirname, resolve } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
 import type { FileSystem, LogFile } from "../machine.types.ts";
+import { readFully } from "./read-fully.ts";
 
 /** Files are readable only by the replica's user. */
 const fileMode = 0o600;
@@ -68,7 +69,7 @@ class SystemFile implements LogFile {
   }
 
   readNow(into: Uint8Array, position: number): number {
-    return readSync(this.#handle.fd, into, 0, into.byteLength, position);
+    return readFully(this.#handle.fd, into, position);
   }
 
   async write(data: Uint8Array, position: number): Promise<void> {
