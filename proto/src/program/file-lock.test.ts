@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -30,4 +30,19 @@ it("a file system without locks is not taken for another holder", () => {
   onTestFinished(() => exec.mockRestore());
   expect(lockFile(file).kind).toBe("unsupported");
   expect(readdirSync(dirname(file))).toEqual(["lock"]);
+});
+
+it("a file that the user can only read gives no lock for writing, because two could hold it", () => {
+  const file = fileForTest();
+  writeFileSync(file, "");
+  chmodSync(file, 0o444);
+  chmodSync(dirname(file), 0o777);
+  if (process.geteuid?.() === 0) {
+    process.seteuid!(65534);
+    onTestFinished(() => process.seteuid!(0));
+  }
+  expect(lockFile(file).kind).toBe("failed");
+  const lock = lockFile(file, "read");
+  assert(lock.kind === "taken");
+  lock.release();
 });

@@ -7,6 +7,9 @@ export type FileLock =
   /** `held`: somebody else has the lock. `unsupported`: the file system gives no locks. */
   | { readonly kind: "held" | "unsupported" | "failed"; readonly cause: Error };
 
+/** `read` also accepts a file that can't be written. Its lock then excludes only those who can write the file. */
+export type LockPurpose = "read" | "write";
+
 export const NO_LOCKS_TEXT =
   "its file system gives no locks, as NFS does without its lock service; use a local file system";
 
@@ -18,18 +21,20 @@ const heldCodes: ReadonlySet<number> = new Set([5, 6]);
  * the operating system and also works within one process. Node.js has no flock, and a file with a process id would
  * outlive the process.
  */
-export function lockFile(file: string): FileLock {
-  const lock = tryLock(file);
+export function lockFile(file: string, purpose: LockPurpose = "write"): FileLock {
+  const lock = tryLock(file, purpose);
   return lock.kind === "held" && lacksLocks(file) ? { ...lock, kind: "unsupported" } : lock;
 }
 
-function tryLock(file: string): FileLock {
+function tryLock(file: string, purpose: LockPurpose): FileLock {
   let database: DatabaseSync | undefined;
   try {
     database = new DatabaseSync(file);
     // Nothing is written, not even a journal, because this must work on a full disk.
     database.exec("PRAGMA busy_timeout = 0; PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY");
     database.exec("BEGIN EXCLUSIVE");
+    // For a file that it can only read, SQLite silently takes a shared lock. This change then fails. It is never committed.
+    if (purpose === "write") database.exec("PRAGMA user_version = 1");
     return { kind: "taken", release: database.close.bind(database) };
   } catch (error) {
     database?.close();
@@ -41,7 +46,7 @@ function tryLock(file: string): FileLock {
 /** SQLite reports ENOLCK as a lock that is held. A new file tells the two apart, because nobody can hold its lock. */
 function lacksLocks(file: string): boolean {
   const probe = `${file}-probe-${randomUUID()}`;
-  const lock = tryLock(probe);
+  const lock = tryLock(probe, "write");
   if (lock.kind === "taken") lock.release();
   // On a read-only file system even the removal of a missing file fails.
   if (existsSync(probe)) rmSync(probe);

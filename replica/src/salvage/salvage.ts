@@ -5,7 +5,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { type Layout, layoutOf } from "../storage/layout.ts";
-import { systemMachine } from "../storage/system/system-machine.ts";
+import { lockDirectory } from "../storage/system/directory-lock.ts";
 import { DamagedLmdb } from "./damaged-lmdb.ts";
 import { listKeys } from "./list-keys.ts";
 import { readLog, type SalvagedLog } from "./read-log.ts";
@@ -96,7 +96,7 @@ function chooseStore({ storeFile, newerDamagedStore, damagedStore }: Layout): st
 /** Throws if a replica runs. A directory that can't be locked, such as a read-only one, is read without the lock. */
 function lockIfPossible({ lock, directory }: Layout): () => void {
   try {
-    if (exists(lock)) return systemMachine.lockDirectory(lock, directory);
+    if (exists(lock)) return lockDirectory(lock, directory, "read");
   } catch (cause) {
     if ((cause as FatalError).reason === "directoryLocked")
       throw new FatalError("directoryLocked", `${directory} is in use: stop its replica first`, { cause });

@@ -64,7 +64,7 @@ export async function lockWhenEnded(folder: string, onWait: () => void): Promise
 
 export function isUnlocked(folder: string): boolean {
   try {
-    lockDirectory(folder).release();
+    lockDirectory(folder, "read").release();
     return true;
   } catch (error) {
     if (error instanceof DirectoryHeldError) return false;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { lockFile, NO_LOCKS_TEXT } from "@rstore/proto/program/file-lock";
+import { type LockPurpose, lockFile, NO_LOCKS_TEXT } from "@rstore/proto/program/file-lock";
 import { folderError } from "./folder-error.ts";
 import { LocalError } from "./local-error.ts";
 import { localCommand } from "./store-folder.ts";
@@ -12,8 +12,8 @@ export interface DirectoryLock {
 export class DirectoryHeldError extends LocalError {}
 
 /** Lets one process at a time use a data folder. The operating system releases the lock when the process ends. */
-export function lockDirectory(dataDir: string): DirectoryLock {
-  const lock = lockFile(join(dataDir, "lock.db"));
+export function lockDirectory(dataDir: string, purpose?: LockPurpose): DirectoryLock {
+  const lock = lockFile(join(dataDir, "lock.db"), purpose);
   if (lock.kind === "taken") return lock;
   const { kind, cause } = lock;
   if (kind === "unsupported") throw folderError(dataDir, `can't be locked: ${NO_LOCKS_TEXT}`, cause);
