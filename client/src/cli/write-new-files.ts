@@ -1,4 +1,4 @@
-import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, rmSync, writeFileSync } from "node:fs";
 
 export interface NewFile {
   readonly path: string;
@@ -7,7 +7,7 @@ export interface NewFile {
 }
 
 /**
- * Writes all files or none, and never overwrites one. An empty file that a full disk has left would make the repeated
+ * Writes and flushes all files or none, and never overwrites one. An empty file that a full disk has left would make the repeated
  * command fail.
  */
 export function writeNewFiles(files: readonly NewFile[]): void {
@@ -18,6 +18,7 @@ export function writeNewFiles(files: readonly NewFile[]): void {
       created.push(path);
       try {
         writeFileSync(descriptor, content);
+        fsyncSync(descriptor);
       } finally {
         closeSync(descriptor);
       }
