@@ -116,8 +116,14 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/storage",
-    // The sum of the table meta needs the key of the history's counters.
-    imports: [...boundary, "proto/src/words", "replica/src/mvcc/meta.ts", "replica/src/storage/system"],
+    // The sum of the table meta needs the key of the history's counters, and keys as text.
+    imports: [
+      ...boundary,
+      "proto/src/words",
+      "replica/src/mvcc/bytes.ts",
+      "replica/src/mvcc/meta.ts",
+      "replica/src/storage/system",
+    ],
     types: ["replica/src/raft", "replica/src/mvcc"],
   },
   {

@@ -70,8 +70,7 @@ export class Survivor {
   /** Damage must show before a person chooses this disk and gives up the others (B7). */
   #verifyStore(): void {
     const { store } = this.#directory;
-    // Reading verifies the checksums. The cross-check reads the other tables.
-    store.checkMetaStep({ maxRecords: Infinity, maxBytes: Infinity });
+    // The table `meta` was checked when the store opened. This reads the others, which verifies their checksums.
     const check = this.applier.store.crossCheck.step(() => false);
     if (check.kind === "damaged") throw store.damaged(check.what);
   }

@@ -160,3 +160,12 @@ test.each([12, 20])("a sum in another format, of %i bytes, is replaced", async (
   await directory.close();
   expect((await open(at("member"))).notes).toEqual([]);
 });
+
+test("a recovery checks all of a table meta that is too large for the check of a start", async () => {
+  const directory = await withUsers();
+  await directory.store.commit(Array.from({ length: 100_000 }, (_, i) => put(`lease/${i}`, "", "meta")));
+  await directory.close();
+  await commitWithoutSum([user(7, "an old password")]);
+  await (await open(at("member"))).close();
+  await expect(open(at("member"), { keepsDamaged: true })).rejects.toThrow(outdated);
+});

@@ -1,3 +1,4 @@
+import { textFromBytes } from "../mvcc/bytes.ts";
 import type { KvReader, KvWrite } from "./kv-backend.types.ts";
 import { readSum, summandOf, sumWrite } from "./meta-sum.ts";
 import type { ScrubLimits } from "./types.ts";
@@ -18,7 +19,6 @@ interface Pass {
 
 const OUTDATED = "meta has outdated records, as after a write that the disk has lost";
 
-const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
 const newPass = (): Pass => ({ start: new Uint8Array(), records: 0, sum: 0 });
 
 /**
@@ -65,12 +65,12 @@ export class MetaCheck {
   /** Takes the next commit's writes to `meta`. Returns the write of the new sum, which that commit must include. */
   beforeCommit(writes: readonly KvWrite[]): KvWrite | undefined {
     this.#sum ??= this.#storedSum();
-    const lastWrites = new Map(writes.map((write) => [nameOf(write.key), write]));
+    const lastWrites = new Map(writes.map((write) => [textFromBytes(write.key), write]));
     for (const write of lastWrites.values()) this.#note(write);
     if (this.#sum === undefined) return undefined;
     const write = sumWrite(
       this.#sum,
-      (key) => lastWrites.get(nameOf(key))?.value ?? this.#store.get("meta", key),
+      (key) => lastWrites.get(textFromBytes(key))?.value ?? this.#store.get("meta", key),
     );
     if (write) this.#note(write);
     return write;

@@ -19,8 +19,9 @@ export function summandOf(key: Uint8Array, value: Uint8Array | undefined): numbe
 }
 
 /**
- * Undefined if there is no sum, or if a program that does not keep it has applied entries since. "mismatch" if the sum, the applied
- * index and the counters are not from one commit: entries would then be applied twice, or not at all.
+ * Returns the stored sum, or:
+ * - undefined if there is none, or a program that does not keep it has applied entries since.
+ * - "mismatch" if the sum, the applied index and the counters are from different commits.
  */
 export function readSum(read: ReadMeta): number | "mismatch" | undefined {
   const [record, applied] = [read(sumKey), read(appliedKey)];
@@ -33,7 +34,10 @@ export function readSum(read: ReadMeta): number | "mismatch" | undefined {
     : "mismatch";
 }
 
-/** `read` gives the records after the commit. Undefined while version 0.1.0 may write the store, because it does not keep the sum. */
+/**
+ * Returns the write that stores the sum. There is none while version 0.1.0, which does not keep the sum, may write the store.
+ * `read` must give the records as they are after the commit.
+ */
 export function sumWrite(sum: number, read: ReadMeta): KvWrite | undefined {
   const applied = read(appliedKey);
   const meta = applied && decodeStoreMeta(applied);

@@ -121,8 +121,10 @@ async function openBackend(context: OpenContext): Promise<StoreBackend> {
  */
 async function checkMeta({ options }: OpenContext, store: StoreBackend): Promise<void> {
   const { after = systemAfter } = options;
+  // A recovery has no background check.
+  const steps = options.keepsDamaged === true ? Infinity : START_CHECK.steps;
   try {
-    for (let step = 0; step < START_CHECK.steps && !store.checkMetaStep(START_CHECK); step++) {
+    for (let step = 0; step < steps && !store.checkMetaStep(START_CHECK); step++) {
       // Probes are answered meanwhile.
       await new Promise<void>((resolve) => void after(1, resolve));
     }
