@@ -2,7 +2,7 @@ import { open, readdir, rm } from "node:fs/promises";
 import { basename, join, relative } from "node:path";
 import { FatalError } from "../errors.ts";
 import { foreignFile } from "../storage/foreign-files.ts";
-import { layoutOf, unusable } from "../storage/layout.ts";
+import { layoutOf, probeNames, unusable } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { handOver, LOST_AND_FOUND } from "./hand-over.ts";
@@ -119,7 +119,7 @@ async function foreignName(directory: string, names: readonly string[]): Promise
   if (inside !== undefined) return relative(directory, inside);
   const { superblock, lock, raft, log, store, snapshots, reserve } = layout;
   const known = [superblock, lock, raft, log, store, snapshots, reserve].map((path) => basename(path));
-  return names.find((name) => name !== NAME && !known.includes(name));
+  return names.find((name) => name !== NAME && !known.includes(name) && !probeNames.includes(name));
 }
 
 /** Whether the directory is empty, or has only the files of a replica that has never heard of a cluster. */

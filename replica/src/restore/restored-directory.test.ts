@@ -73,6 +73,8 @@ test("no replica starts on an unfinished restore, and a later restore removes it
   await expect(RestoredDirectory.create(config, failed)).rejects.toThrow('and also "snapshots/only.backup"');
   rmSync(join(dataDir, "snapshots/only.backup"));
 
+  // A restore that is killed early leaves these.
+  for (const name of ["mapping-probe", "mapping-probe-wal"]) writeFileSync(join(dataDir, name), "");
   const second = await RestoredDirectory.create(config, failed);
   expect(second.memberId).not.toBe(first.memberId);
   await second.finish(1_000_000_000n);

@@ -16,3 +16,11 @@ test("a replica that may not use a file of its data directory advises chown, and
   const denied = Object.assign(new Error("EACCES: permission denied, mkdir '/data/tmp'"), { code: "EACCES" });
   expect(asFatal(denied)).toMatchObject({ exitCode: 72, message: expect.stringContaining("chown -R") });
 });
+
+test.each([
+  ["EIO", 75, "dmesg"],
+  ["ENOSPC", 76, "df -h"],
+])("a replica that ends with %s says where to look", (code, exitCode, advice) => {
+  const fatal = asFatal(Object.assign(new Error(code), { code }));
+  expect(fatal).toMatchObject({ exitCode, message: expect.stringContaining(advice) });
+});

@@ -2,7 +2,7 @@ import { DivergedError } from "../apply/state-hashes.ts";
 import { FatalError } from "../errors.ts";
 import { LostEntriesError } from "../raft/log.ts";
 import { deniedError } from "../storage/fatal-gate.ts";
-import { diskReason, isDenied } from "../storage/io-error.ts";
+import { diskReason, isDenied, machineAdvice } from "../storage/io-error.ts";
 import { StorageError } from "../storage/types.ts";
 import { ReplicaError } from "./replica-api.ts";
 
@@ -40,5 +40,7 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("unknownFormat", message, { cause: error });
   }
   if (isDenied(error)) return deniedError(error);
-  return new FatalError(diskReason(error) ?? "internal", message, { cause: error });
+  const reason = diskReason(error);
+  if (reason === undefined) return new FatalError("internal", message, { cause: error });
+  return new FatalError(reason, `${message}: ${machineAdvice(error)}`, { cause: error });
 }

@@ -54,3 +54,30 @@ export const FAILED_DISK_ADVICE = "look at the disk (dmesg)";
 
 /** A disk that refuses writes as full may still show free bytes. */
 export const FULL_DISK_ADVICE = "look at its space (df -h), its inodes (df -i) and this user's quota";
+
+/** Advice for failures of the machine, by their errno values on Linux. Node.js has no names for some of them. */
+const machineFailures: readonly (readonly [errnos: readonly number[], advice: string])[] = [
+  // EBADMSG, EUCLEAN
+  [[74, 117], "its file system is damaged: unmount it, copy the disk, and repair it (fsck, xfs_repair)"],
+  // ENOTCONN, ETIMEDOUT, EHOSTDOWN, ESTALE
+  [[107, 110, 112, 116], `its file system is disconnected: ${FAILED_DISK_ADVICE} and at its mount`],
+  // ENOMEM
+  [[12], "the system has too little memory"],
+  // ENFILE, EMFILE
+  [[23, 24], "raise the limit of open files (ulimit -n, fs.file-max)"],
+];
+
+/** Advice if a call on a file failed because of the machine, and not because of its path or permissions. */
+export function machineAdvice(error: unknown): string | undefined {
+  if (isFull(error)) return `the disk is full; ${FULL_DISK_ADVICE}`;
+  if (failedCodes.has(codeOf(error))) return FAILED_DISK_ADVICE;
+  const { errno } = error as NodeJS.ErrnoException;
+  const number = errno === undefined ? Number(codeOf(error)) : -errno;
+  return machineFailures.find(([errnos]) => errnos.includes(number))?.[1];
+}
+
+/** Whether the error comes from the system or LMDB. Node.js's own codes begin with `ERR_`, and with `ERR_FS_` if a file is the cause. */
+export function isOfSystem(error: unknown): boolean {
+  const code = codeOf(error);
+  return code !== undefined && !/^ERR_(?!FS_)/.test(String(code));
+}

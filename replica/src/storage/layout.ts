@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { FatalError } from "../errors.ts";
-import { diskReason, FAILED_DISK_ADVICE, FULL_DISK_ADVICE } from "./io-error.ts";
+import { diskReason, isOfSystem, machineAdvice } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 
 export interface Layout {
@@ -33,6 +33,11 @@ export interface Layout {
   readonly leftMark: string;
   readonly reserve: string;
 }
+
+/** The files by which a start tests the file system. They stay if the process is killed meanwhile. */
+export const probeNames: readonly string[] = ["", "-wal", "-shm", "-journal"].map(
+  (end) => `mapping-probe${end}`,
+);
 
 export function layoutOf(directory: string): Layout {
   const at = (...names: string[]): string => join(directory, ...names);
@@ -78,19 +83,12 @@ export async function flushFile(files: FileSystem, path: string): Promise<void> 
 export function unusable(directory: string, cause: unknown): FatalError {
   if (cause instanceof FatalError) return cause;
   const error = cause as NodeJS.ErrnoException;
-  const reason = diskReason(cause) ?? "directoryUnusable";
-  const hint = {
-    diskFull: `the disk is full; ${FULL_DISK_ADVICE}`,
-    diskFailed: FAILED_DISK_ADVICE,
-    directoryUnusable: adviceFor(error),
-  }[reason];
-  return new FatalError(
-    reason,
-    `the data directory ${directory} cannot be used (${error.message}): ${hint}`,
-    {
-      cause,
-    },
-  );
+  const problem = `the data directory ${directory} cannot be used (${error.message})`;
+  if (!isOfSystem(error)) return new FatalError("internal", problem, { cause });
+  const advice = machineAdvice(error);
+  return advice === undefined
+    ? new FatalError("directoryUnusable", `${problem}: ${adviceFor(error)}`, { cause })
+    : new FatalError(diskReason(error) ?? "diskFailed", `${problem}: ${advice}`, { cause });
 }
 
 const OTHER_FILE_SYSTEM_ADVICE = "use a local file system such as ext4 or XFS, and no shared folder";

@@ -51,7 +51,8 @@ async function makeDirectory(files: FileSystem, path: string): Promise<void> {
     }
     // Also if the folder exists: an earlier start may have ended before this flush (B9).
     await files.syncFolder(dirname(first ?? path)).catch(ignoreForeignParent);
-    if (!(await files.stat(path))?.isFolder) throw new Error("it is not a directory");
+    if (!(await files.stat(path))?.isFolder)
+      throw Object.assign(new Error("it is not a directory"), { code: "ENOTDIR" });
   } catch (error) {
     throw unusable(path, error);
   }

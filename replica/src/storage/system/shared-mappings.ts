@@ -1,6 +1,7 @@
 import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { probeNames } from "../layout.ts";
 
 /** SQLITE_IOERR_SHMMAP: the index of a write-ahead log could not be mapped. */
 const MAPPING_FAILED = 5386;
@@ -15,15 +16,14 @@ const FREE_MIN_BYTES = 4 * 1024 * 1024;
 export function refusesMappings(directory: string): boolean {
   const { bavail, bsize } = statfsSync(directory);
   if (bavail * bsize < FREE_MIN_BYTES) return false;
-  const file = join(directory, "mapping-probe");
-  // A start that was killed may have left these files.
+  const paths = probeNames.map((name) => join(directory, name));
   const remove = (): void => {
-    for (const suffix of ["", "-wal", "-shm", "-journal"]) rmSync(file + suffix, { force: true });
+    for (const path of paths) rmSync(path, { force: true });
   };
   remove();
   let database: DatabaseSync | undefined;
   try {
-    database = new DatabaseSync(file);
+    database = new DatabaseSync(paths[0]!);
     database.exec("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA user_version;");
     return false;
   } catch (error) {
