@@ -2,8 +2,9 @@ import { open, readdir, rm } from "node:fs/promises";
 import { basename, join, relative } from "node:path";
 import { FatalError } from "../errors.ts";
 import { foreignFile } from "../storage/foreign-files.ts";
-import { layoutOf, probeNames, unusable } from "../storage/layout.ts";
+import { layoutOf, unusable } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
+import { probeNames } from "../storage/system/shared-mappings.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { handOver, LOST_AND_FOUND } from "./hand-over.ts";
 

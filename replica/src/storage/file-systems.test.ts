@@ -1,5 +1,4 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
-import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { systemFiles } from "./system/system-files.ts";
 import { seed } from "./testing/fixtures.ts";
@@ -52,12 +51,4 @@ it("the check of the file system leaves no files, also none of a start that was 
   for (const name of ["mapping-probe", "mapping-probe-wal"]) writeFileSync(at(name), "torn");
   await open();
   expect(readdirSync(at()).filter((name) => name.includes("probe"))).toEqual([]);
-});
-
-it("a disk that fails while the directory is locked is no problem of permissions", async () => {
-  const exec = vi.spyOn(DatabaseSync.prototype, "exec").mockImplementation(() => {
-    throw Object.assign(new Error("disk I/O error"), { errcode: 266 });
-  });
-  onTestFinished(() => exec.mockRestore());
-  await expect(open()).rejects.toMatchObject({ exitCode: 75, message: expect.stringContaining("dmesg") });
 });

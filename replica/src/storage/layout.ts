@@ -34,11 +34,6 @@ export interface Layout {
   readonly reserve: string;
 }
 
-/** The files by which a start tests the file system. They stay if the process is killed meanwhile. */
-export const probeNames: readonly string[] = ["", "-wal", "-shm", "-journal"].map(
-  (end) => `mapping-probe${end}`,
-);
-
 export function layoutOf(directory: string): Layout {
   const at = (...names: string[]): string => join(directory, ...names);
   return {

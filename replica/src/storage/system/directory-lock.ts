@@ -1,6 +1,5 @@
 import { type LockPurpose, lockFile, NO_LOCKS_TEXT } from "@rstore/proto/program/file-lock";
 import { FatalError } from "../../errors.ts";
-import { FAILED_DISK_ADVICE } from "../io-error.ts";
 
 /** SQLITE_IOERR_READ, SQLITE_IOERR_FSTAT and SQLITE_IOERR_CORRUPTFS. */
 const failedReadCodes: ReadonlySet<unknown> = new Set([266, 1802, 8458]);
@@ -19,7 +18,7 @@ export function lockDirectory(file: string, directory: string, purpose?: LockPur
   }
   const problem = `the data directory ${directory} cannot be locked`;
   if (failedReadCodes.has((cause as { errcode?: number }).errcode))
-    throw new FatalError("diskFailed", `${problem} (${cause.message}): ${FAILED_DISK_ADVICE}`, { cause });
+    throw new FatalError("diskFailed", `${problem} (${cause.message}): look at the disk (dmesg)`, { cause });
   // In a container, the reader doesn't know as which user the replica runs.
   const advice = `It must be writable, and it and its files must belong to user ${process.getuid?.()} (chown -R)`;
   const why = kind === "unsupported" ? NO_LOCKS_TEXT : `${cause.message}. ${advice}`;

@@ -1,7 +1,11 @@
 import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { probeNames } from "../layout.ts";
+
+/** The files by which a start tests the file system. They stay if the process is killed meanwhile. */
+export const probeNames: readonly string[] = ["", "-wal", "-shm", "-journal"].map(
+  (end) => `mapping-probe${end}`,
+);
 
 /** SQLITE_IOERR_SHMMAP: the index of a write-ahead log could not be mapped. */
 const MAPPING_FAILED = 5386;
