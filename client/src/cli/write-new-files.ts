@@ -18,13 +18,23 @@ export function writeNewFiles(files: readonly NewFile[]): void {
       created.push(path);
       try {
         writeFileSync(descriptor, content);
-        fsyncSync(descriptor);
       } finally {
         closeSync(descriptor);
       }
     }
+    // Flushes are slow, so they come last: another command that has seen a key waits only briefly for its certificate.
+    for (const path of created) flush(path);
   } catch (error) {
     for (const path of created) rmSync(path, { force: true });
     throw error;
+  }
+}
+
+function flush(path: string): void {
+  const descriptor = openSync(path, "r+");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
   }
 }
