@@ -12,12 +12,11 @@ import {
   flagName,
   type ReplicaConfig,
 } from "./runtime/config.ts";
-import { asFatal } from "./runtime/lifecycle-errors.ts";
+import { diskFailure } from "./runtime/lifecycle-errors.ts";
 import { loadConfig } from "./runtime/load-config.ts";
 import { showBytes } from "./runtime/setting-types.ts";
 import { startReplica } from "./server.ts";
 import { onStopSignal } from "./stop-signals.ts";
-import { diskReason } from "./storage/io-error.ts";
 import { withSetAside } from "./storage/set-aside.ts";
 import { version } from "./version.ts";
 
@@ -160,7 +159,7 @@ function end(error: unknown, log: ReplicaEvents): never {
 
 avoidFastCalls();
 main().catch((error: unknown) => {
-  const { message, exitCode, err } = fatalFields(diskReason(error) ? asFatal(error) : error);
+  const { message, exitCode, err } = fatalFields(diskFailure(error) ?? error);
   const stack = err instanceof Error && !(err instanceof FatalError) ? err.stack : undefined;
   console.error(`rstore-replica: ${stack ?? message}`);
   process.exit(exitCode);

@@ -33,7 +33,7 @@ function tryLock(file: string, purpose: LockPurpose): FileLock {
     // Nothing is written, not even a journal, because this must work on a full disk.
     database.exec("PRAGMA busy_timeout = 0; PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY");
     database.exec("BEGIN EXCLUSIVE");
-    // For a file that it can only read, SQLite silently takes a shared lock. This change then fails. It is never committed.
+    // For a file that it can only read, SQLite silently takes a shared lock. This write then fails. It is never committed.
     if (purpose === "write") database.exec("PRAGMA user_version = 1");
     return { kind: "taken", release: database.close.bind(database) };
   } catch (error) {

@@ -4,7 +4,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { foreignNames } from "../storage/foreign-files.ts";
-import { durableRename, layoutOf } from "../storage/layout.ts";
+import { durableRename, layoutOf, unusable } from "../storage/layout.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { hasData } from "./survivor.ts";
@@ -77,11 +77,19 @@ async function asideOrRemove(replacement: Replacement): Promise<string | undefin
 
 /** Keeps a replica and a second recovery away from the old data. A lock file would keep the new directory from replacing an empty one. */
 async function whileLocked<T>(old: string, work: () => Promise<T>): Promise<T> {
-  const unlock = (await hasData(old)) ? systemMachine.lockDirectory(layoutOf(old).lock, old) : undefined;
+  const unlock = (await hasData(old)) ? lock(old) : undefined;
   try {
     return await work();
   } finally {
     unlock?.();
+  }
+}
+
+function lock(directory: string): () => void {
+  try {
+    return systemMachine.lockDirectory(layoutOf(directory).lock, directory);
+  } catch (cause) {
+    throw unusable(directory, cause);
   }
 }
 

@@ -24,3 +24,9 @@ test.each([
   const fatal = asFatal(Object.assign(new Error(code), { code }));
   expect(fatal).toMatchObject({ exitCode, message: expect.stringContaining(advice) });
 });
+
+test("ENOTCONN is a failure of the disk only if it comes from a file", () => {
+  const error = Object.assign(new Error("ENOTCONN"), { code: "ENOTCONN", errno: -107 });
+  expect(asFatal(error).exitCode).toBe(1);
+  expect(asFatal(Object.assign(error, { path: "/data" })).exitCode).toBe(75);
+});

@@ -40,7 +40,13 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("unknownFormat", message, { cause: error });
   }
   if (isDenied(error)) return deniedError(error);
-  const reason = diskReason(error);
-  if (reason === undefined) return new FatalError("internal", message, { cause: error });
-  return new FatalError(reason, `${message}: ${machineAdvice(error)}`, { cause: error });
+  return diskFailure(error) ?? new FatalError("internal", message, { cause: error });
+}
+
+/** Converts a failure of the disk or its file system. Undefined for other errors, such as those of sockets. */
+export function diskFailure(error: unknown): FatalError | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const [reason, advice] = [diskReason(error), machineAdvice(error)];
+  if (advice === undefined || (reason === undefined && !("path" in error))) return undefined;
+  return new FatalError(reason ?? "diskFailed", `${error.message}: ${advice}`, { cause: error });
 }

@@ -59,7 +59,12 @@ export class Environment {
       const message = "the replica has closed its data, because it stops or is reset: use another one";
       return new StorageError("closed", message, { cause });
     }
-    if (!this.#engine.refusesReads()) return this.options.damaged(what, cause);
+    return this.#failedCommit(cause) ?? this.options.damaged(what, cause);
+  }
+
+  /** Reports the failure of a commit and returns its error, if that is why a read has failed. */
+  #failedCommit(cause: unknown): FatalError | undefined {
+    if (!this.#engine.refusesReads()) return undefined;
     const { name, gate } = this.options;
     const message = `a write to ${name}/ failed; ${FAILED_DISK_ADVICE} and its free space (df -h)`;
     return gate.raise("diskFailed", message, cause);
@@ -118,7 +123,12 @@ export class Environment {
 
   /** A check of the disk that began before `close` may ask for this afterwards. */
   usage(): StorageUsage {
-    return this.#isClosed ? { usedBytes: 0, fileBytes: 0 } : this.#engine.usage();
+    if (this.#isClosed) return { usedBytes: 0, fileBytes: 0 };
+    try {
+      return this.#engine.usage();
+    } catch (cause) {
+      throw this.#failedCommit(cause) ?? cause;
+    }
   }
 
   /** Writes a compacted copy of the newest commit to a new file, without flushing it. */

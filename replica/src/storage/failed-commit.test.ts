@@ -1,7 +1,10 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, test } from "vitest";
 import type { FatalError } from "../errors.ts";
+import { LmdbEngine } from "./system/lmdb-engine.ts";
+import { checkDataFile, decodeMeta } from "./system/lmdb-file.ts";
+import { systemAfter } from "./system/system-machine.ts";
 import { failMetaWrites } from "./testing/fail-meta-writes.ts";
 import { digest, key, put, seed } from "./testing/fixtures.ts";
 import { useTestFolder } from "./testing/use-test-folder.ts";
@@ -16,6 +19,7 @@ describe.skipIf(announced(process.platform !== "linux" && "they need Linux"))(
     test.each<[string, (store: DurableStore) => unknown]>([
       ["a range", (store) => [...store.scan("cur", all)]],
       ["a reverse range", (store) => [...store.scan("cur", { ...all, reverse: true })]],
+      ["a check of the size", (store) => store.usage()],
       ["a lookup", (store) => store.get("cur", Buffer.from(key(1)))],
     ])("%s fails with code 75, and the store stays intact", async (_, read) => {
       const fatal: FatalError[] = [];
@@ -38,6 +42,8 @@ describe.skipIf(announced(process.platform !== "linux" && "they need Linux"))(
       failMetaWrites(at("store", "data.mdb"));
       const commit = directory.store.commit([put("after", "value")]).catch((error: unknown) => error);
       await failed.promise;
+      // A read transaction from before the failure still works, until a timer of lmdb-js ends it.
+      await new Promise<void>((resolve) => void systemAfter(0, resolve));
       try {
         expect(() => read(directory.store)).toThrow("a write to store/ failed");
       } finally {
@@ -51,3 +57,13 @@ describe.skipIf(announced(process.platform !== "linux" && "they need Linux"))(
     });
   },
 );
+
+test("a file whose first commit has failed is intact", async () => {
+  await new LmdbEngine(at("data.mdb"), ["meta"]).close();
+  const bytes = readFileSync(at("data.mdb"));
+  const { pageBytes } = decodeMeta(bytes)!;
+  // LMDB undoes a failed write of a meta page by restoring only its last page and its transaction.
+  bytes.copy(bytes, pageBytes + 144, 144, 160);
+  writeFileSync(at("data.mdb"), bytes);
+  expect(await checkDataFile(at("data.mdb"), { walk: true })).toEqual({ kind: "good" });
+});

@@ -18,7 +18,7 @@ test.each([
   ["ENOMEM", { code: "ENOMEM", errno: -12 }, /memory/],
   ["ENFILE", { code: "ENFILE", errno: -23 }, /open files/],
 ])(
-  "%s is no problem of permissions, and gives the code 75, after which systemd starts again",
+  "%s is not a problem of permissions, and gives the code 75, after which systemd starts again",
   (name, fields, advice) => {
     const error = unusable("/data", Object.assign(new Error(name), fields));
     expect(error).toMatchObject({ exitCode: 75, message: expect.stringMatching(advice) });

@@ -32,13 +32,14 @@ export async function openDataDirectory(path: string, options: OpenOptions): Pro
   const layout = layoutOf(resolve(path));
   const machine = options.machine ?? systemMachine;
   await makeDirectory(machine.files, layout.directory);
-  const unlock = machine.lockDirectory(layout.lock, layout.directory);
+  let unlock: (() => void) | undefined;
   try {
+    unlock = machine.lockDirectory(layout.lock, layout.directory);
     await refuseForeignFiles(machine.files, layout);
     if (machine.refusesMappings(layout.directory)) throw unmappable(layout.directory);
     return await openLocked({ layout, machine, options }, unlock);
   } catch (error) {
-    unlock();
+    unlock?.();
     throw unusable(layout.directory, error);
   }
 }

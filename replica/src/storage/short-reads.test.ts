@@ -11,7 +11,7 @@ vi.mock("node:fs", async (importOriginal) => {
 
 const { at, open } = useTestFolder();
 
-test("reads that return only a part are no damage of the log or the store", async () => {
+test("reads that return only a part don't count as damage of the log or the store", async () => {
   const first = await open(at(), { segmentLog: true });
   await seed(first, 5, 5);
   const contents = digest(first.store);

@@ -59,7 +59,8 @@ function newestMeta(file: number): MetaPage | undefined {
   // Either may be the newer one, so both must be intact.
   const second = first && decodeMeta(readAt(file, first.pageBytes, metaBytes));
   if (!first || !second) return undefined;
-  return first.transaction > second.transaction ? first : second;
+  // Both have the transaction 0 after a failed first commit. LMDB then uses the first page.
+  return first.transaction >= second.transaction ? first : second;
 }
 
 /**
