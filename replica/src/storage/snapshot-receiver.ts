@@ -121,7 +121,13 @@ export class SnapshotReceiver implements SnapshotSink {
       throw badSnapshot("the file does not match its checksum");
     }
     step("receive: verified");
-    await file.sync();
+    try {
+      await file.sync();
+    } catch (cause) {
+      // A second flush could succeed although the data is only in the page cache (B5).
+      await this.#startOver();
+      throw cause;
+    }
     await this.abort();
     try {
       await this.#files.syncFolder(this.#context.layout.incoming);
