@@ -21,8 +21,10 @@ test.each([
     return file;
   });
   onTestFinished(() => failing.mockRestore());
-  await expect(transfer(sender, receiver, description)).rejects.toThrow(message);
+  await transfer(sender, receiver, description);
+  await expect(receiver.incoming.finish()).rejects.toThrow(message);
   failing.mockRestore();
   expect(existsSync(at("receiver", "incoming", "data.mdb"))).toBe(false);
   await transfer(sender, receiver, description);
+  expect((await receiver.incoming.finish()).snapshot.index).toBe(5n);
 });
