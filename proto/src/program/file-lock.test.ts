@@ -5,8 +5,8 @@ import { DatabaseSync } from "node:sqlite";
 import { assert, expect, it, onTestFinished, vi } from "vitest";
 import { lockFile } from "./file-lock.ts";
 
-function fileForTest(): string {
-  const folder = mkdtempSync(join(tmpdir(), "rstore-lock-"));
+function fileForTest(parent = tmpdir()): string {
+  const folder = mkdtempSync(join(parent, "rstore-lock-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return join(folder, "lock");
 }
@@ -33,11 +33,13 @@ it("a file system without locks is not taken for another holder", () => {
 });
 
 it("a file that the user can only read gives no lock for writing, because two could hold it", () => {
-  const file = fileForTest();
+  // Root can write every file, so it acts as another user, who may have no access to TMPDIR.
+  const isRoot = process.geteuid?.() === 0;
+  const file = fileForTest(isRoot ? "/tmp" : tmpdir());
   writeFileSync(file, "");
   chmodSync(file, 0o444);
   chmodSync(dirname(file), 0o777);
-  if (process.geteuid?.() === 0) {
+  if (isRoot) {
     process.seteuid!(65534);
     onTestFinished(() => process.seteuid!(0));
   }
