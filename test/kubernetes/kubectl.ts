@@ -1,4 +1,5 @@
 import { spawn } from "node:child_process";
+import { eventually } from "../cluster/eventually.ts";
 
 /** kubectl for one cluster. Calls reject with its output. */
 export class Kubectl {
@@ -24,6 +25,15 @@ export class Kubectl {
   /** Like `kubectl apply -f -`, with YAML or JSON. */
   async applyText(text: string, ...flags: readonly string[]): Promise<string> {
     return this.#run(["apply", "--server-side", "--force-conflicts", ...flags, "-f", "-"], text);
+  }
+
+  /** Waits until a new CustomResourceDefinition is served. `kubectl wait` fails at once while it has no conditions yet. */
+  async waitForDefinition(name: string): Promise<void> {
+    const path = 'jsonpath={.status.conditions[?(@.type=="Established")].status}';
+    await eventually(
+      `the definition ${name} is established`,
+      async () => (await this.run("get", "crd", name, "-o", path)) === "True",
+    );
   }
 
   /** Parses YAML. */

@@ -11,7 +11,7 @@ beforeAll(async () => {
   api = await startApiServer(requiredAssets());
   kubectl = new Kubectl(api);
   await kubectl.apply(customResourceDefinition());
-  await kubectl.run("wait", "--for=condition=Established", "crd/replicatedstores.rstore.dev");
+  await kubectl.waitForDefinition("replicatedstores.rstore.dev");
 }, 90_000);
 
 afterAll(() => api?.stop());

@@ -32,7 +32,7 @@ export class World {
     const [server, programs] = await Promise.all([startApiServer(requiredAssets()), buildPrograms()]);
     const world = new World(server, programs);
     await world.kubectl.apply(customResourceDefinition());
-    await world.kubectl.run("wait", "--for=condition=Established", "crd/replicatedstores.rstore.dev");
+    await world.kubectl.waitForDefinition("replicatedstores.rstore.dev");
     await world.standIn.start(nodes);
     return world;
   }

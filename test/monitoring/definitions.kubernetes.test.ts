@@ -58,11 +58,7 @@ function install(...flags: readonly string[]): Promise<string> {
 
 async function define(kind: "PodMonitor" | "PrometheusRule"): Promise<void> {
   await kubectl.applyText(prometheusDefinitions()[kind]);
-  await kubectl.run(
-    "wait",
-    "--for=condition=Established",
-    `crd/${kind.toLowerCase()}s.monitoring.coreos.com`,
-  );
+  await kubectl.waitForDefinition(`${kind.toLowerCase()}s.monitoring.coreos.com`);
 }
 
 async function names(kind: string): Promise<readonly string[]> {

@@ -77,7 +77,7 @@ export async function measureFleet(options: FleetOptions): Promise<readonly Row[
 async function makeStores(server: ApiServer, api: AdminApi, options: FleetOptions): Promise<void> {
   const kubectl = new Kubectl(server);
   await kubectl.apply(customResourceDefinition());
-  await kubectl.run("wait", "--for=condition=Established", "crd/replicatedstores.rstore.dev");
+  await kubectl.waitForDefinition("replicatedstores.rstore.dev");
   await makeNamespaces(api, options.stores);
   for (let from = 0; from < options.stores; from += madeAtOnce) {
     const count = Math.min(madeAtOnce, options.stores - from);
