@@ -182,14 +182,18 @@ export class Keyspace {
         ...(reached !== undefined && { minRevision: reached }),
       });
       cluster.expect(page.header.clusterId);
-      yield page;
+      // The caller may sort, empty or change the page, so nothing of it is used after the `yield`.
       const last = page.keyValues.at(-1);
-      if (!page.more || last === undefined) return;
+      if (!page.more || last === undefined) {
+        yield page;
+        return;
+      }
       revision = page.revision;
       reached = rest.minRevision === undefined || rest.minRevision < revision ? revision : rest.minRevision;
       left -= page.keyValues.length;
-      if (rest.reverse === true) rangeEnd = last.key;
+      if (rest.reverse === true) rangeEnd = last.key.slice();
       else key = keyAfter(last.key);
+      yield page;
     }
   }
 

@@ -59,6 +59,31 @@ test("rangePages ignores a change of the rangeEnd buffer during the loop", async
   expect(textsOf(read)).toBe("a,b");
 });
 
+const changesOfPage: Record<string, (keyValues: KeyValue[]) => unknown> = {
+  "empties a page": (keyValues) => keyValues.splice(0),
+  "reverses a page": (keyValues) => keyValues.reverse(),
+  "replaces keys by text": (keyValues) =>
+    keyValues.map((one) => Object.assign(one, { key: textFrom(one.key) })),
+  "transfers keys to a worker": (keyValues) =>
+    structuredClone(keyValues, { transfer: keyValues.map(({ key }) => key.buffer as ArrayBuffer) }),
+};
+
+test.each(Object.entries(changesOfPage))(
+  "rangePages returns each key of its range once if the loop %s",
+  async (_, change) => {
+    const client = await newClient();
+    await client.batch(["1", "2", "3", "4"].map((value) => ({ type: "put", key: `b/${value}`, value })));
+    for (const reverse of [false, true]) {
+      const pages: string[] = [];
+      for await (const { keyValues } of client.rangePages({ prefix: "b/", pageSize: 2, limit: 3, reverse })) {
+        pages.push(textsOf(keyValues));
+        change(keyValues as KeyValue[]);
+      }
+      expect(pages).toEqual(reverse ? ["4,3", "2"] : ["1,2", "3"]);
+    }
+  },
+);
+
 test("deletePages ignores a change of the rangeEnd buffer during the loop", async () => {
   const client = await newClient();
   const rangeEnd = Buffer.from("c");
