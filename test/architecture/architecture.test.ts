@@ -51,6 +51,13 @@ describe("architecture rules of the repository", () => {
     const settings = Object.keys(configSchema.shape).map(environmentName);
     expect(template.match(/\bRSTORE_\w+/g)?.filter((name) => !settings.includes(name))).toEqual([]);
   });
+  it("the client does not call Map.groupBy, which its type check permits and Node.js 20 lacks", () => {
+    const callers = sources.filter(
+      ({ path, text }) =>
+        /^(client|proto)\/src\//.test(path) && !isTest(path) && text.includes("Map.groupBy("),
+    );
+    expect(callers.map(({ path }) => path)).toEqual([]);
+  });
   it("no test waits for a fixed time", () => expectNone(checkSleeps(sources)));
   it("there are no to-do marks and no disabled checks", () => expectNone(checkMarks(sources)));
   it("every module that a comment names exists", () => {

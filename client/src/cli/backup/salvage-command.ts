@@ -105,8 +105,10 @@ async function writeFiles(
       head = { revision: BigInt(part.revision), clusterId: part.clusterId, prefix: new Uint8Array() };
       for (const certainty of certainties) sinks.set(certainty, await beginFile(target, certainty, head));
     } else {
-      for (const [certainty, keys] of Map.groupBy(part.keys, (key) => key.certainty)) {
-        await sinks.get(certainty)!.write(keys.map(lineOf).join(""));
+      for (const [certainty, sink] of sinks) {
+        const keys = part.keys.filter((key) => key.certainty === certainty);
+        if (keys.length === 0) continue;
+        await sink.write(keys.map(lineOf).join(""));
         counts[certainty] += keys.length;
       }
       progress(`saved ${numberText(counts.verified + counts.uncertain)} keys`);
