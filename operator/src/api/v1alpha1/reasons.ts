@@ -230,7 +230,7 @@ const degraded = {
   },
   BackupLate: {
     meaning:
-      "The store serves, but has no recent backup, or the pod that writes backups can't run or has failed for 15 minutes. Failures of the first backup are reported after a minute. The message has the time of the last one, and the error of this pod.",
+      "The store serves, but has no recent backup, or the pod that writes backups can't run or has failed for 15 minutes. Failures of the first backup are reported after a minute. The message has the time of the last one, and the error of this pod. While increments succeed, a problem such as failing full copies is reported after an hour.",
     action:
       "Correct what the message names. `kubectl logs deploy/example-backup` has more. See [Back up and restore](../guide/backup.md#on-kubernetes).",
   },

@@ -323,6 +323,24 @@ it("says after 15 minutes why a running pod fails to write the nightly backup", 
   expect((await keep(spec, 87_301, memory)).findings).toEqual([]);
 });
 
+it("reports a problem that lasts for an hour while increments succeed", async () => {
+  const report: { newestTime?: string; problem?: string } = { problem: "no room for a full copy" };
+  await runPod();
+  await answer(report);
+  const memory = { sinceMs: startMs };
+  const findingsAt = async (seconds: number) => {
+    report.newestTime = new Date(startMs + seconds * 1000).toISOString();
+    return (await keep({ backup }, seconds, memory)).findings;
+  };
+  expect(await findingsAt(0)).toEqual([]);
+  expect(await findingsAt(3599)).toEqual([]);
+  const message =
+    "increments are written, but backups have had a problem for an hour: no room for a full copy";
+  expect(await findingsAt(3600)).toMatchObject([{ reason: "BackupLate", message }]);
+  delete report.problem;
+  expect(await findingsAt(3601)).toEqual([]);
+});
+
 it("says after a minute why a running pod fails to write the first backup", async () => {
   await runPod();
   await answer({ problem: "the token is not valid" });

@@ -34,6 +34,12 @@ const PATIENCE_MS = 900_000;
  */
 const FAILURE_PATIENCE_MS = 60_000;
 
+/**
+ * `BackupLate` is also reported when a problem lasts this long although increments succeed. The problem of a failed full copy
+ * lasts until the next attempt is complete, which takes 40 minutes for 8 GiB.
+ */
+const COPY_PATIENCE_MS = 3_600_000;
+
 const deploymentKind = { apiVersion: "apps/v1", kind: "Deployment" };
 const policyKind = { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy" };
 
@@ -259,7 +265,11 @@ function findLate(
   const isLate = ageMs >= PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
   const patienceMs = newest === undefined ? FAILURE_PATIENCE_MS : PATIENCE_MS;
   const isStuck = problemSinceMs !== undefined && Math.min(nowMs - problemSinceMs, ageMs) >= patienceMs;
-  if (!isRefused && !isDown && !isLate && !isStuck) return [];
+  if (!isRefused && !isDown && !isLate && !isStuck) {
+    if (problemSinceMs === undefined || nowMs - problemSinceMs < COPY_PATIENCE_MS) return [];
+    const message = `increments are written, but backups have had a problem for an hour: ${report?.problem}`;
+    return [trouble("BackupLate", message)];
+  }
   const last = newest === undefined ? "there is no backup yet" : `the last good backup is of ${newest}`;
   const problem = report?.problem ?? (report?.newestTime === undefined ? failure : undefined);
   return [trouble("BackupLate", problem === undefined ? last : `${last}: ${problem}`)];
