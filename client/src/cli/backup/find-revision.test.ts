@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -50,6 +50,29 @@ test("a restore to a time goes by the leaders' clocks, and not by that of a memb
   await writeBackup(target, { afterRevision: 13, revision: 20, timeMs: 12 * minute }, times);
   expect(await find(target, 9 * minute)).toEqual({ revision: 17, endsMs: undefined });
 });
+
+test("a restore to a time finds its revision although the backup before that time is damaged", async () => {
+  const target = targetForTest();
+  await writeBackup(target, { afterRevision: 1, revision: 10, timeMs: minute });
+  const [increment] = await target.list();
+  truncateSync(join(target.name, increment!.name));
+  expect(await find(target, minute)).toEqual({ revision: 10 });
+});
+
+test.each([
+  [20, undefined],
+  [70, minute],
+])(
+  "a leader that dates a change %i s before a backup without it shows a skew of %s ms",
+  async (seconds, skewMs) => {
+    const target = targetForTest();
+    await writeBackup(target, { afterRevision: 0, revision: 10, timeMs: 5 * minute });
+    await writeBackup(target, { afterRevision: 10, revision: 11, timeMs: 6 * minute }, [
+      [10, 5 * minute - seconds * second],
+    ]);
+    expect(await find(target, 5 * minute)).toEqual({ revision: 11, skewMs });
+  },
+);
 
 test("a restore to a time tells from when its state is, if nothing says when the next changes came", async () => {
   const target = targetForTest();

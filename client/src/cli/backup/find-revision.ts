@@ -9,6 +9,9 @@ import { withAdvice } from "./with-advice.ts";
 /** Before a change, the store notes its revision if its last note is older than this. */
 const SAMPLE_EVERY_MS = 10_000;
 
+/** A note has the time of a proposal. A commit that takes this long is not taken for a wrong clock. */
+const COMMIT_MAX_MS = 10_000;
+
 interface TimeGoal {
   readonly clusterId: string | undefined;
   readonly timeMs: number;
@@ -19,11 +22,13 @@ export interface FoundRevision {
   readonly revision: number;
   /** Set if no backup has the changes between this time and the wanted one. */
   readonly endsMs: number | undefined;
+  /** Set if the revision may have later changes, because the clocks of the members differed by at least this much. */
+  readonly skewMs?: number;
 }
 
 /**
  * The newest revision that the store certainly had at a time. Changes that came within seconds before the time may be
- * left out, and none after it is included.
+ * left out, and none after it is included if the clocks of the members agree.
  */
 export async function findRevision(
   target: BackupTarget,
@@ -46,29 +51,56 @@ export async function findRevision(
     const where = placeOfCluster(entries, target.name, own);
     throw new BackupError(`${where} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
+  const base = own.findLast((entry) => entry.revision === reached && entry.timeMs <= timeMs)!;
+  // The restore may not need this backup. If it does, it reports the error.
+  const baseNotes = await readNotes(target, base, key).catch(() => []);
+  // A backup has the time of the member that was read, and notes have the leader's. Either clock may be the wrong one.
+  const lastChangesMs = baseNotes.findLast(({ revision }) => revision < base.revision)?.timeMs ?? 0;
+  let skew = lastChangesMs > timeMs && { skewMs: lastChangesMs - base.timeMs };
   for (;;) {
     const next = own.find(
       (entry) => entry.afterRevision > 0 && entry.afterRevision <= reached && entry.revision > reached,
     );
-    const found = next && (await revisionWithin(target, next, timeMs, key));
+    const notes = next === undefined ? [] : await readNotes(target, next, key);
+    const found = next && revisionWithin(next, notes, timeMs);
     if (next === undefined || found === undefined) {
       const isClose = timeMs - reachedMs <= SAMPLE_EVERY_MS;
-      return { revision: reached, endsMs: isClose ? undefined : reachedMs };
+      return { revision: reached, endsMs: isClose ? undefined : reachedMs, ...skew };
     }
+    if (reached === base.revision) skew ||= skewOfNextChange(base, notes);
     reached = Math.max(reached, found);
-    if (reached < next.revision) return { revision: reached, endsMs: undefined };
+    if (reached < next.revision) return { revision: reached, endsMs: undefined, ...skew };
     // If the clock of the member that was read was ahead, the next one may begin before the time as well.
     reachedMs = next.timeMs;
   }
 }
 
+/** The clocks differed if the first change that a backup lacks came well before that backup, by the leader's clock. */
+function skewOfNextChange(backup: BackupEntry, notes: readonly BackupTime[]): { skewMs: number } | false {
+  const note = notes.findLast(({ revision }) => revision <= backup.revision);
+  const skewMs = note === undefined ? 0 : backup.timeMs - note.timeMs - SAMPLE_EVERY_MS;
+  return skewMs > COMMIT_MAX_MS && { skewMs };
+}
+
 /** The newest revision of an increment at a time; undefined if it doesn't tell when its first changes came. */
-async function revisionWithin(
+function revisionWithin(
+  entry: BackupEntry,
+  notes: readonly BackupTime[],
+  timeMs: number,
+): number | undefined {
+  const at = notes.findLastIndex((note) => note.timeMs <= timeMs);
+  const next = notes[at + 1] ?? entry;
+  const last = notes[at];
+  if (last === undefined) return next.revision <= entry.afterRevision ? next.revision : undefined;
+  // All changes between two notes came soon after the first one. Otherwise there would be a note between them.
+  return timeMs - last.timeMs < SAMPLE_EVERY_MS ? last.revision : next.revision;
+}
+
+async function readNotes(
   target: BackupTarget,
   entry: BackupEntry,
-  timeMs: number,
   key: Uint8Array | undefined,
-): Promise<number | undefined> {
+): Promise<readonly BackupTime[]> {
   const notes: BackupTime[] = [];
   try {
     const reader = await openBackup(target, entry, key);
@@ -80,10 +112,5 @@ async function revisionWithin(
   } catch (cause) {
     throw await withAdvice(cause, target, entry.name);
   }
-  const at = notes.findLastIndex((note) => note.timeMs <= timeMs);
-  const next = notes[at + 1] ?? entry;
-  const last = notes[at];
-  if (last === undefined) return next.revision <= entry.afterRevision ? next.revision : undefined;
-  // All changes between two notes came soon after the first one. Otherwise there would be a note between them.
-  return timeMs - last.timeMs < SAMPLE_EVERY_MS ? last.revision : next.revision;
+  return notes;
 }

@@ -48,6 +48,28 @@ test("a restore of the newest state says when that was backed up, since backups 
   expect(await restore("--revision", "15")).not.toContain("backed up at");
 });
 
+test.each([0, 10])(
+  "a restore to a time warns if a member whose clock was behind has backed up later changes (after revision %i)",
+  async (afterRevision) => {
+    const { folder, target } = emptyTarget();
+    const at = (minute: number): number => Date.UTC(2026, 0, 1, 0, minute);
+    await writeBackup(target, { afterRevision: 0, revision: 10, timeMs: at(0) });
+    // No change follows the second note.
+    const times = [
+      [10, at(30)],
+      [20, at(50)],
+    ] as const;
+    await writeBackup(target, { afterRevision, revision: 20, timeMs: at(5) }, times);
+    const warningsAt = async (minute: number): Promise<string> => {
+      const result = { clusterId: "c2", memberId: "a1", revision: "30", keys: 20, leases: 0 };
+      vi.mocked(restoreParts).mockResolvedValueOnce(result);
+      return (await runCli(["restore", folder, "--time", new Date(at(minute)).toISOString()])).stderr;
+    };
+    expect(await warningsAt(20)).toMatch(/^warning: the clocks .* by 1500 s or more, so revision 20 may/);
+    expect(await warningsAt(40)).not.toContain("clocks");
+  },
+);
+
 test.each([0, 10, 100])(
   "a restore says how to go on without a backup of which %i bytes are left",
   async (length) => {

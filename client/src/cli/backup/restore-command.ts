@@ -159,6 +159,11 @@ export async function openBackups(
   if (timeMs !== undefined) {
     const found = await findRevision(target, entries, { clusterId, timeMs, key });
     revision = found.revision;
+    if (found.skewMs !== undefined) {
+      context.progress(
+        `warning: the clocks of the members seem to have differed by ${Math.ceil(found.skewMs / 1000)} s or more, so revision ${revision} may have changes after ${new Date(timeMs).toISOString()}. Check the restored keys, and restore an earlier time or revision if needed`,
+      );
+    }
     if (found.endsMs !== undefined) {
       const [ends, wanted] = [found.endsMs, timeMs].map((ms) => new Date(ms).toISOString());
       context.progress(
