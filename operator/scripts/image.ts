@@ -97,6 +97,12 @@ function revision(): string {
   return result.status === 0 ? result.stdout.trim() : "unknown";
 }
 
+/** buildah completes a name without a host to that of any stored image with the same ending, and replaces that image. */
+function storedName(builder: Builder, image: string): string {
+  const hasHost = /^(localhost|[^/]*[.:][^/]*)\//.test(image);
+  return builder === "buildah" && !hasHost ? `localhost/${image}` : image;
+}
+
 function buildImage(builder: Builder, name: string, image: string, lmdb: string): void {
   const { baseImage, platform, pull } = options;
   const code = exitCodeOf(
@@ -107,7 +113,7 @@ function buildImage(builder: Builder, name: string, image: string, lmdb: string)
     ...["--build-arg", `BASE_IMAGE=${baseImage}`],
     ...(name === "replica" ? ["--build-arg", `LMDB=${lmdb}`] : []),
     ...["--build-arg", `VERSION=${version}`, "--build-arg", `REVISION=${revision()}`],
-    ...["--file", `${name}/Dockerfile`, "--tag", image, "."],
+    ...["--file", `${name}/Dockerfile`, "--tag", storedName(builder, image), "."],
   );
   if (code === 0) return;
   // Without an emulator, a builder may report no more than "exit status 1".
@@ -121,7 +127,8 @@ function buildImage(builder: Builder, name: string, image: string, lmdb: string)
 
 function writeArchive(builder: Builder, image: string, file: string): void {
   rmSync(file, { force: true });
-  if (builder === "buildah") run("buildah", "push", image, `docker-archive:${file}:${image}`);
+  if (builder === "buildah")
+    run("buildah", "push", storedName(builder, image), `docker-archive:${file}:${image}`);
   else run(builder, "save", "--output", file, image);
 }
 

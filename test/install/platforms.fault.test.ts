@@ -99,6 +99,26 @@ it("a failed build of an image names the emulator only if the builder has anothe
   expect(buildOn("s390x")).toMatchObject({ status: 3, stderr: expect.stringContaining("qemu-user-static") });
 });
 
+it.each([
+  { registry: "", stored: "localhost/", archived: "" },
+  { registry: "team", stored: "localhost/team/", archived: "team/" },
+  { registry: "registry.example/team", stored: "registry.example/team/", archived: "registry.example/team/" },
+])("buildah gets a full name, which matches no other image: registry $registry", (given) => {
+  onTestFinished(() => rmSync(join(repositoryRoot, `replica/dist/lmdb-linux-${process.arch}.node`)));
+  writeFileSync(join(folder, "buildah"), "#!/bin/sh\n", { mode: 0o755 });
+  const flags = ["--builder", "buildah", "--registry", given.registry, "--tag", "1", "--archives", folder];
+  const output = execFileSync(process.execPath, ["operator/scripts/image.ts", ...flags], {
+    cwd: repositoryRoot,
+    env: { ...process.env, PATH: pathWithDocker("amd64") },
+    encoding: "utf8",
+  });
+  for (const name of ["rstore-replica", "rstore-operator"]) {
+    const archive = `docker-archive:${folder}/${name}.tar:${given.archived}${name}:1`;
+    expect(output).toContain(`--tag ${given.stored}${name}:1 .`);
+    expect(output).toContain(`buildah push ${given.stored}${name}:1 ${archive}`);
+  }
+});
+
 const notLinux = process.platform !== "linux" && "they need Linux";
 
 describe.skipIf(announced(notLinux))("the README names what the programs need of a system", () => {
