@@ -7,7 +7,10 @@ export type FileLock =
   /** `held`: somebody else has the lock. `unsupported`: the file system gives no locks. */
   | { readonly kind: "held" | "unsupported" | "failed"; readonly cause: Error };
 
-/** `read` also accepts a file that can't be written. Its lock then excludes only those who can write the file. */
+/**
+ * The purposes differ only for a lock file that this user can't write. `write` then fails. `read` takes a shared lock, which
+ * excludes writers but no other readers.
+ */
 export type LockPurpose = "read" | "write";
 
 export const NO_LOCKS_TEXT =

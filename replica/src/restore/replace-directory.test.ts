@@ -17,6 +17,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { ReplicaConfig } from "../runtime/config.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
 import { salvage } from "../salvage/salvage.ts";
+import { layoutOf } from "../storage/layout.ts";
 import { systemFiles } from "../storage/system/system-files.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import { finishReplacement, replaceDirectory } from "./replace-directory.ts";
@@ -113,7 +114,7 @@ test("a directory that was created during an interrupted replacement is named, a
 test("neither directory is changed while another process uses the old one", async () => {
   const { old, recovered, memberId } = await directoriesForTest();
   const { clusterId } = await recover(old, recovered);
-  onTestFinished(systemMachine.lockDirectory(join(old, "lock"), old));
+  onTestFinished(systemMachine.lockDirectory(layoutOf(old)));
   await expect(finishReplacement({ old, recovered, memberId })).rejects.toThrow("in use");
   await expect(replaceDirectory({ old, recovered, memberId })).rejects.toThrow("in use");
   expect(await inspect(recovered)).toMatchObject({ clusterId, keys: 1 });

@@ -87,7 +87,7 @@ async function whileLocked<T>(old: string, work: () => Promise<T>): Promise<T> {
 
 function lock(directory: string): () => void {
   try {
-    return systemMachine.lockDirectory(layoutOf(directory).lock, directory);
+    return systemMachine.lockDirectory(layoutOf(directory));
   } catch (cause) {
     throw unusable(directory, cause);
   }

@@ -100,13 +100,14 @@ async function removeMark(directory: string): Promise<void> {
 
 /** Throws a FatalError if a replica or the earlier restore still runs. */
 async function removeRemains(directory: string, names: readonly string[]): Promise<void> {
-  const { lock } = layoutOf(directory);
-  const unlock = systemMachine.lockDirectory(lock, directory);
+  const layout = layoutOf(directory);
+  const unlock = systemMachine.lockDirectory(layout);
   try {
     // First, so that an interruption leaves a directory on which no replica starts.
     await writeMark(directory);
     for (const name of names) {
-      if (name !== NAME && name !== basename(lock)) await rm(join(directory, name), { recursive: true });
+      if (name !== NAME && name !== basename(layout.lock))
+        await rm(join(directory, name), { recursive: true });
     }
   } finally {
     unlock();

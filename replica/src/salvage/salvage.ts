@@ -94,9 +94,10 @@ function chooseStore({ storeFile, newerDamagedStore, damagedStore }: Layout): st
 }
 
 /** Throws if a replica runs. A directory that can't be locked, such as a read-only one, is read without the lock. */
-function lockIfPossible({ lock, directory }: Layout): () => void {
+function lockIfPossible(layout: Layout): () => void {
+  const { lock, directory } = layout;
   try {
-    if (exists(lock)) return lockDirectory(lock, directory, "read");
+    if (exists(lock)) return lockDirectory(layout, "read");
   } catch (cause) {
     if ((cause as FatalError).reason === "directoryLocked")
       throw new FatalError("directoryLocked", `${directory} is in use: stop its replica first`, { cause });

@@ -1,10 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { announced } from "@rstore/proto/testing/skips";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { FatalError } from "../errors.ts";
 import { LmdbEngine } from "./system/lmdb-engine.ts";
 import { checkDataFile, decodeMeta } from "./system/lmdb-file.ts";
-import { systemAfter } from "./system/system-machine.ts";
 import { failMetaWrites } from "./testing/fail-meta-writes.ts";
 import { digest, key, put, seed } from "./testing/fixtures.ts";
 import { useTestFolder } from "./testing/use-test-folder.ts";
@@ -39,11 +38,12 @@ describe.skipIf(announced(process.platform !== "linux" && "they need Linux"))(
       const contents = digest(directory.store);
 
       isFailing = true;
+      using batch = vi.spyOn(LmdbEngine.prototype, "batch");
       failMetaWrites(at("store", "data.mdb"));
       const commit = directory.store.commit([put("after", "value")]).catch((error: unknown) => error);
       await failed.promise;
       // A read transaction from before the failure still works, until a timer of lmdb-js ends it.
-      await new Promise<void>((resolve) => void systemAfter(0, resolve));
+      await expect.poll(() => (batch.mock.contexts.at(-1) as LmdbEngine).refusesReads()).toBe(true);
       try {
         expect(() => read(directory.store)).toThrow("a write to store/ failed");
       } finally {

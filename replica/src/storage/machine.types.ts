@@ -15,11 +15,17 @@ export interface Machine {
   /**
    * Locks the directory until the returned function is called or the process ends. Throws FatalError directoryLocked.
    */
-  lockDirectory(file: string, directory: string): () => void;
+  lockDirectory(paths: LockedPaths): () => void;
   /** Whether the file system of this locked directory can't map files into memory, as `openTables` must. */
   refusesMappings(directory: string): boolean;
   /** Fills a block so that it takes its whole size on the disk, also on a file system that compresses, such as ZFS. */
   makeIncompressible(block: Uint8Array): void;
+}
+
+export interface LockedPaths {
+  readonly directory: string;
+  readonly lock: string;
+  readonly superblock: string;
 }
 
 export type FileCheck =
@@ -86,7 +92,10 @@ export interface TableEngine {
    * progress. It should not change a key that it has put: with a large value, lmdb-js may then save a wrong free list (ADR 2).
    */
   batch(write: () => void): Promise<void>;
-  /** Whether a failed batch has made all reads fail. This can happen before the batch settles, and the file is intact. */
+  /**
+   * Whether all reads fail because a batch has failed. The file is intact then. Reads can begin to fail before the promise
+   * of that batch is rejected.
+   */
   refusesReads(): boolean;
   /** A view at the newest commit, which does not change while it is open. */
   view(): EngineView;

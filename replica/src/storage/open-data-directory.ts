@@ -34,7 +34,7 @@ export async function openDataDirectory(path: string, options: OpenOptions): Pro
   await makeDirectory(machine.files, layout.directory);
   let unlock: (() => void) | undefined;
   try {
-    unlock = machine.lockDirectory(layout.lock, layout.directory);
+    unlock = machine.lockDirectory(layout);
     await refuseForeignFiles(machine.files, layout);
     if (machine.refusesMappings(layout.directory)) throw unmappable(layout.directory);
     return await openLocked({ layout, machine, options }, unlock);

@@ -60,7 +60,7 @@ export function withPatience(
     isWaiting: () => waiting > 0,
     openTables: (file, tables) => machine.openTables(file, tables),
     checkDataFile: (file, options) => machine.checkDataFile(file, options),
-    lockDirectory: (file, directory) => machine.lockDirectory(file, directory),
+    lockDirectory: (paths) => machine.lockDirectory(paths),
     refusesMappings: (directory) => machine.refusesMappings(directory),
     makeIncompressible: (block) => machine.makeIncompressible(block),
   };

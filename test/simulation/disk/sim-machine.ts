@@ -2,6 +2,7 @@ import { FatalError } from "@rstore/replica/internal/errors";
 import type {
   FileCheck,
   FileCheckOptions,
+  LockedPaths,
   Machine,
   TableEngine,
 } from "@rstore/replica/internal/storage/machine.types";
@@ -69,7 +70,7 @@ export class SimMachine implements Machine {
   /** The simulated disk does not compress, and a file of zeros needs no memory. */
   makeIncompressible(): void {}
 
-  lockDirectory(_file: string, directory: string): () => void {
+  lockDirectory({ directory }: LockedPaths): () => void {
     const { life } = this.#parts;
     this.#enter();
     const { holder } = this.#locks;

@@ -1,3 +1,4 @@
+import { layoutOf } from "@rstore/replica/internal/storage/layout";
 import type { TableEngine } from "@rstore/replica/internal/storage/machine.types";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -236,14 +237,14 @@ test(
   inWorld(() => {
     const harness = new DiskHarness(1);
     const first = new TestLife();
-    harness.disk.machine(first).lockDirectory("/data/lock", "/data");
+    harness.disk.machine(first).lockDirectory(layoutOf("/data"));
     const second = harness.disk.machine(new TestLife());
-    expect(() => second.lockDirectory("/data/lock", "/data")).toThrow(
+    expect(() => second.lockDirectory(layoutOf("/data"))).toThrow(
       expect.objectContaining({ reason: "directoryLocked" }),
     );
     first.isOver = true;
-    second.lockDirectory("/data/lock", "/data")();
-    second.lockDirectory("/data/lock", "/data");
+    second.lockDirectory(layoutOf("/data"))();
+    second.lockDirectory(layoutOf("/data"));
   }),
 );
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { announced } from "@rstore/proto/testing/skips";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { layoutOf } from "../layout.ts";
 import { openTest, removeFolder, temporaryFolder } from "../testing/fixtures.ts";
 import { lockDirectory } from "./directory-lock.ts";
 
@@ -11,7 +12,7 @@ vi.mock("node:fs", { spy: true });
 it("names the user who must own a directory in which the lock file can't be created", () => {
   const folder = temporaryFolder();
   onTestFinished(() => removeFolder(folder));
-  expect(() => lockDirectory(join(folder, "missing", "lock"), folder)).toThrow(
+  expect(() => lockDirectory(layoutOf(join(folder, "missing")))).toThrow(
     `belong to user ${process.getuid?.()} (chown -R)`,
   );
 });
