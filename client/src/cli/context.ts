@@ -4,6 +4,7 @@ import type { Readable, Writable } from "node:stream";
 import { secretAsPath } from "@rstore/proto/program/misread-path";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { decodeText } from "@rstore/proto/program/text-file";
+import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import type { Command } from "commander";
 import type { Client } from "../client.ts";
 import { memberUrl, normalUrl } from "../normal-url.ts";
@@ -221,7 +222,7 @@ export class CommandContext {
   /** Prints a progress line to standard error. */
   progress(line: string): void {
     clearProgressBar();
-    this.io.stderr.write(`${line}\n`);
+    this.io.stderr.write(`${nameSystemErrors(line)}\n`);
   }
 }
 

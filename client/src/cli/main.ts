@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { exactArguments } from "./exact-arguments.ts";
 import { isUnderNohup } from "./nohup.ts";
 import { podVariables } from "./pod-access.ts";
@@ -11,7 +12,7 @@ let hasReportedOutput = false;
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   const isError = error.code !== "EPIPE";
   if (isError && !hasReportedOutput) {
-    process.stderr.write(`rstore: can't write the output: ${error.message}\n`);
+    process.stderr.write(`rstore: can't write the output: ${nameSystemErrors(error.message, error)}\n`);
     hasReportedOutput = true;
   }
   if (endsWithOutput) process.exit(isError ? 1 : 0);

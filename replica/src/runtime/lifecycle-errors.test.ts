@@ -1,3 +1,4 @@
+import { quotaError } from "@rstore/proto/testing/quota-error";
 import { expect, test } from "vitest";
 import { DivergedError } from "../apply/state-hashes.ts";
 import { asFatal } from "./lifecycle-errors.ts";
@@ -19,10 +20,15 @@ test("a replica that may not use a file of its data directory advises chown, and
 
 test.each([
   ["EIO", 75, "dmesg"],
+  ["EROFS", 75, "dmesg"],
   ["ENOSPC", 76, "df -h"],
 ])("a replica that ends with %s says where to look", (code, exitCode, advice) => {
   const fatal = asFatal(Object.assign(new Error(code), { code }));
   expect(fatal).toMatchObject({ exitCode, message: expect.stringContaining(advice) });
+});
+
+test("an exceeded quota counts as a full disk", () => {
+  expect(asFatal(quotaError())).toMatchObject({ exitCode: 76, message: expect.stringContaining("quota") });
 });
 
 test("ENOTCONN is a failure of the disk only if it comes from a file", () => {

@@ -1,8 +1,9 @@
+import { systemCodeOf } from "@rstore/proto/words/system-errors";
 import { DivergedError } from "../apply/state-hashes.ts";
 import { FatalError } from "../errors.ts";
 import { LostEntriesError } from "../raft/log.ts";
 import { deniedError } from "../storage/fatal-gate.ts";
-import { diskReason, isDenied, machineAdvice } from "../storage/io-error.ts";
+import { diskReason, FAILED_DISK_ADVICE, isDenied, machineAdvice } from "../storage/io-error.ts";
 import { StorageError } from "../storage/types.ts";
 import { ReplicaError } from "./replica-api.ts";
 
@@ -40,6 +41,9 @@ export function asFatal(error: unknown): FatalError {
     return new FatalError("unknownFormat", message, { cause: error });
   }
   if (isDenied(error)) return deniedError(error);
+  // After an error of the disk, Linux may remount its file system read-only.
+  if (systemCodeOf(error) === "EROFS")
+    return new FatalError("diskFailed", `${message}: ${FAILED_DISK_ADVICE}`, { cause: error });
   return diskFailure(error) ?? new FatalError("internal", message, { cause: error });
 }
 

@@ -3,7 +3,7 @@ import { assert } from "../assert.ts";
 import type { FatalError } from "../errors.ts";
 import type { Configuration, Entry, IndexedConfiguration } from "../raft/types.ts";
 import type { Environment } from "./environment.ts";
-import { diskReason, FAILED_DISK_ADVICE, machineAdvice } from "./io-error.ts";
+import { raiseDiskFailure } from "./guard-write.ts";
 import { durableRename, unusable } from "./layout.ts";
 import type { LogPoint } from "./log-pending.ts";
 import type { BaseConfiguration } from "./log-state.ts";
@@ -203,8 +203,7 @@ export class LocalDirectory implements DataDirectory {
     const { term, commit } = this.#parts.log.durablePosition();
     const { superblock, context } = this.#parts;
     return superblock.write({ memberId, clusterId, incarnation, term, commit }).catch((cause: Error) => {
-      const message = `the superblock could not be written: ${cause.message}; ${machineAdvice(cause) ?? FAILED_DISK_ADVICE}`;
-      throw context.gate.raise(diskReason(cause) ?? "diskFailed", message, cause);
+      throw raiseDiskFailure(context.gate, "the superblock could not be written", cause);
     });
   }
 
@@ -232,8 +231,7 @@ export class LocalDirectory implements DataDirectory {
       await durableRename(files, received.path, layout.storeFile);
     } catch (error) {
       await environment.close();
-      const message = `the received snapshot could not be moved into place: ${(error as Error).message}`;
-      throw context.gate.raise("diskFailed", message, error);
+      throw raiseDiskFailure(context.gate, "the received snapshot could not be moved into place", error);
     }
     step("install: renamed");
     const old = store.swap(environment);

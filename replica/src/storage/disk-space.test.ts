@@ -1,7 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { constants, zstdCompressSync } from "node:zlib";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { quotaError } from "@rstore/proto/testing/quota-error";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { DiskSpace, releaseReserveIfFull } from "./disk-space.ts";
 import { systemFiles } from "./system/system-files.ts";
 import { removeFolder, temporaryFolder } from "./testing/fixtures.ts";
@@ -43,6 +44,16 @@ function watch(): DiskSpace {
     faults: { statfs: async () => ({ freeBytes, totalBytes }) },
   });
 }
+
+it.each([
+  ["is not written again after a quota has refused it", quotaError(), false],
+  ["is written again after the disk was full", Object.assign(new Error("full"), { code: "ENOSPC" }), true],
+])("the reserve %s", async (_, refusal, hasReserve) => {
+  using _open = vi.spyOn(systemFiles, "open").mockRejectedValueOnce(refusal);
+  const disk = watch();
+  expect(await disk.check()).toMatchObject({ hasReserve: false });
+  expect(await disk.check()).toMatchObject({ hasReserve });
+});
 
 describe("the state of the disk", () => {
   it("stays as it was when the directory is deleted, so that the process can still be backed up", async () => {

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { FatalError } from "../errors.ts";
-import { isDenied } from "./io-error.ts";
-import type { FileSystem, Machine, OpenFile, Space } from "./machine.types.ts";
+import { isDenied, isOverQuota } from "./io-error.ts";
+import type { FileSystem, Machine, Space } from "./machine.types.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import type { StorageFaults, StorageUsage } from "./types.ts";
 
@@ -83,6 +83,8 @@ export class DiskSpace {
   #report: DiskReport;
   #byDisk: DiskState = "ok";
   #checking: Promise<DiskReport> | undefined;
+  /** No further attempt follows, because each one uses up the quota for a moment, and a commit may then fail. */
+  #isReserveOverQuota = false;
 
   constructor(options: DiskSpaceOptions) {
     this.#options = options;
@@ -132,7 +134,7 @@ export class DiskSpace {
       hasReserve = false;
     }
     if (byDisk !== "full" && !hasReserve && freeBytes > reserveBytes + lowBytes) {
-      hasReserve = await makeReserve(this.#machine, reserveFile, reserveBytes);
+      hasReserve = await this.#makeReserve(reserveBytes);
     }
     const state = byDisk === "ok" ? byQuota : byDisk;
     const reason = state === "ok" ? undefined : byDisk === "ok" ? "quota" : "disk";
@@ -141,6 +143,20 @@ export class DiskSpace {
     const roomBytes = Math.max(0, Math.min(freeBytes, room.storeBytes - lowBytes, quotaBytes - usedBytes));
     this.#report = { state, reason, ...space, usedBytes, hasReserve, growthBytes, deletesHelp, roomBytes };
     return this.#report;
+  }
+
+  /** Returns whether the reserve exists now. */
+  async #makeReserve(bytes: number): Promise<boolean> {
+    if (bytes === 0 || this.#isReserveOverQuota) return false;
+    const { reserveFile } = this.#options;
+    try {
+      await writeReserve(this.#machine, reserveFile, bytes);
+      return true;
+    } catch (error) {
+      this.#isReserveOverQuota = isOverQuota(error);
+      await this.#machine.files.remove(reserveFile).catch(unlessDenied);
+      return false;
+    }
   }
 
   /** LMDB reuses the free pages of a file. The file never shrinks. */
@@ -211,13 +227,10 @@ async function isReserved(files: FileSystem, path: string, bytes: number): Promi
   );
 }
 
-/** Writes real blocks, since a sparse file would reserve nothing. Returns false if there is no room. */
-async function makeReserve(machine: Machine, path: string, bytes: number): Promise<boolean> {
-  const { files } = machine;
-  if (bytes === 0) return false;
-  let file: OpenFile | undefined;
+/** Writes real blocks, since a sparse file would reserve nothing. */
+async function writeReserve(machine: Machine, path: string, bytes: number): Promise<void> {
+  const file = await machine.files.open(path, "w");
   try {
-    file = await files.open(path, "w");
     const block = Buffer.alloc(Math.min(mebibyte, bytes));
     for (let at = 0; at < bytes; at += block.byteLength) {
       // Each block gets new contents, because some file systems store equal blocks only once.
@@ -225,12 +238,8 @@ async function makeReserve(machine: Machine, path: string, bytes: number): Promi
       await file.write(block.subarray(0, Math.min(block.byteLength, bytes - at)), at);
     }
     await file.sync();
+  } finally {
     await file.close();
-    return true;
-  } catch {
-    await file?.close().catch(() => undefined);
-    await files.remove(path).catch(unlessDenied);
-    return false;
   }
 }
 

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { type GuardOptions, guardWrite } from "./guard-write.ts";
-import { FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isDamage, isFull, isOfLmdb } from "./io-error.ts";
+import { diskReason, FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isDamage, isFull, isOfLmdb } from "./io-error.ts";
 import type { EngineTable, EngineView, Machine, TableEngine } from "./machine.types.ts";
 import { StorageError, type StorageUsage } from "./types.ts";
 
@@ -102,10 +102,11 @@ export class Environment {
         cause,
       );
     }
-    const advice = isOfLmdb(cause)
-      ? ". Start again: if this repeats, the replica checks the file for damage"
-      : `; ${FAILED_DISK_ADVICE}`;
-    return gate.raise("diskFailed", `a write to ${name}/ failed: ${describe(cause)}${advice}`, cause);
+    return gate.raise(
+      "diskFailed",
+      `a write to ${name}/ failed: ${describe(cause)}${adviceFor(cause)}`,
+      cause,
+    );
   }
 
   async #hasNoSpace(): Promise<boolean> {
@@ -167,6 +168,13 @@ export class Environment {
     this.#isClosed = true;
     await this.#engine.close();
   }
+}
+
+function adviceFor(cause: unknown): string {
+  if (isOfLmdb(cause)) return ". Start again: if this repeats, the replica checks the file for damage";
+  // LMDB also reports EIO for a write that a quota cut short.
+  const quota = diskReason(cause) === "diskFailed" ? " and at this user's quota" : "";
+  return `; ${FAILED_DISK_ADVICE}${quota}`;
 }
 
 /** Errors of the system and of LMDB have a code. Errors injected by tests may have none. */

@@ -1,5 +1,5 @@
 import type { FatalGate } from "./fatal-gate.ts";
-import { FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isFull } from "./io-error.ts";
+import { diskReason, FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isFull, machineAdvice } from "./io-error.ts";
 import type { StorageFaults } from "./types.ts";
 
 export interface GuardOptions {
@@ -66,6 +66,12 @@ export function raiseWriteFailure(gate: FatalGate, cause: unknown): Error {
   if (isFull(cause)) {
     return gate.raise("diskFull", `the disk is full: a write to log/ failed; ${FULL_DISK_ADVICE}`, cause);
   }
-  const message = cause instanceof Error ? cause.message : String(cause);
-  return gate.raise("diskFailed", `a write to log/ failed: ${message}; ${FAILED_DISK_ADVICE}`, cause);
+  return raiseDiskFailure(gate, "a write to log/ failed", cause);
+}
+
+/** Ends the process after a failed call on a file, with the exit code and the advice for its cause. */
+export function raiseDiskFailure(gate: FatalGate, problem: string, cause: unknown): Error {
+  const why = cause instanceof Error ? cause.message : String(cause);
+  const advice = machineAdvice(cause) ?? FAILED_DISK_ADVICE;
+  return gate.raise(diskReason(cause) ?? "diskFailed", `${problem}: ${why}; ${advice}`, cause);
 }

@@ -1,3 +1,5 @@
+import { systemCodeOf } from "@rstore/proto/words/system-errors";
+
 /** LMDB reports errno values as `code` (those of Linux here); node:fs reports their names. */
 const fullCodes = new Set<unknown>([28, 27, 122, "ENOSPC", "EFBIG", "EDQUOT"]);
 const failedCodes = new Set<unknown>([5, "EIO"]);
@@ -11,43 +13,44 @@ const damageCodes = new Set<unknown>([-30797, -30796, -30793]);
  */
 const unaccountedPagesCode = -30784;
 
-function codeOf(error: unknown): unknown {
-  return (error as { code?: unknown } | undefined)?.code;
-}
-
 /** Whether the write failed for lack of space. */
 export function isFull(error: unknown): boolean {
-  return fullCodes.has(codeOf(error));
+  return fullCodes.has(systemCodeOf(error));
+}
+
+/** Whether a quota refused the write. The free space of a file system does not show every quota. */
+export function isOverQuota(error: unknown): boolean {
+  return systemCodeOf(error) === "EDQUOT";
 }
 
 /** Whether the owner or the permissions of a file forbid the call. */
 export function isDenied(error: unknown): boolean {
-  return codeOf(error) === "EACCES";
+  return systemCodeOf(error) === "EACCES";
 }
 
 /** Whether the file was deleted, or the disk can't read it. */
 export function isLost(error: unknown): boolean {
-  return codeOf(error) === "ENOENT" || failedCodes.has(codeOf(error));
+  return systemCodeOf(error) === "ENOENT" || failedCodes.has(systemCodeOf(error));
 }
 
 export function isDamage(error: unknown): boolean {
-  return damageCodes.has(codeOf(error));
+  return damageCodes.has(systemCodeOf(error));
 }
 
 /** LMDB's own errors have negative codes. Those of the system, as on a full disk, say nothing about the contents of a file. */
 export function isOfLmdb(error: unknown): boolean {
-  const code = codeOf(error);
+  const code = systemCodeOf(error);
   return typeof code === "number" && code < 0;
 }
 
 export function isUnaccounted(error: unknown): boolean {
-  return codeOf(error) === unaccountedPagesCode;
+  return systemCodeOf(error) === unaccountedPagesCode;
 }
 
 /** The fatal reason for an error of the disk; undefined for other errors. */
 export function diskReason(error: unknown): "diskFull" | "diskFailed" | undefined {
   if (isFull(error)) return "diskFull";
-  return failedCodes.has(codeOf(error)) ? "diskFailed" : undefined;
+  return failedCodes.has(systemCodeOf(error)) ? "diskFailed" : undefined;
 }
 
 export const FAILED_DISK_ADVICE = "look at the disk (dmesg)";
@@ -70,14 +73,14 @@ const machineFailures: readonly (readonly [errnos: readonly number[], advice: st
 /** Advice if a call on a file failed because of the machine, and not because of its path or permissions. */
 export function machineAdvice(error: unknown): string | undefined {
   if (isFull(error)) return `the disk is full; ${FULL_DISK_ADVICE}`;
-  if (failedCodes.has(codeOf(error))) return FAILED_DISK_ADVICE;
+  if (failedCodes.has(systemCodeOf(error))) return FAILED_DISK_ADVICE;
   const { errno } = error as NodeJS.ErrnoException;
-  const number = errno === undefined ? Number(codeOf(error)) : -errno;
+  const number = errno === undefined ? Number(systemCodeOf(error)) : -errno;
   return machineFailures.find(([errnos]) => errnos.includes(number))?.[1];
 }
 
 /** Whether the error comes from the system or LMDB. Node.js's own codes begin with `ERR_`, and with `ERR_FS_` if a file is the cause. */
 export function isOfSystem(error: unknown): boolean {
-  const code = codeOf(error);
+  const code = systemCodeOf(error);
   return code !== undefined && !/^ERR_(?!FS_)/.test(String(code));
 }

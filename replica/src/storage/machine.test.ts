@@ -64,6 +64,13 @@ describe("a commit that fails ends the process", () => {
     await expect(append).rejects.toMatchObject({ reason });
     expect(fatal.map((error) => error.reason)).toEqual([reason]);
   });
+
+  it("and names a quota as a possible cause of LMDB's EIO", async () => {
+    let failing = false;
+    const { log } = await open(withBatches(() => (failing ? 5 : undefined)));
+    failing = true;
+    await expect(log.append({ hardState: undefined, entries: entriesOf(1, 1) })).rejects.toThrow("quota");
+  });
 });
 
 it("a superblock that is not flushed ends the process (B5)", async () => {

@@ -1,6 +1,7 @@
 import { FatalError } from "../errors.ts";
 import { measureSpace } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
+import { raiseDiskFailure } from "./guard-write.ts";
 import { diskReason, FULL_DISK_ADVICE } from "./io-error.ts";
 import { durableRename, unusable } from "./layout.ts";
 import { LogCopy } from "./log-copy.ts";
@@ -126,8 +127,11 @@ async function giveUp({ gate, layout, machine }: OpenContext, error: unknown): P
   if (gate.failure) return gate.failure;
   const reason = error instanceof FatalError ? error.reason : diskReason(error);
   // A failing disk must not be trusted with the next append (B5).
-  if (reason && reason !== "diskFull")
-    return gate.raise(reason, `the log could not be moved: ${(error as Error).message}`, error);
+  if (reason && reason !== "diskFull") {
+    const problem = "the log could not be moved";
+    if (error instanceof FatalError) return gate.raise(reason, `${problem}: ${error.message}`, error);
+    return raiseDiskFailure(gate, problem, error);
+  }
   await machine.files.remove(layout.log);
   if (!reason) return error;
   return new StorageError("noSpace", `the log is not moved: the disk is full; ${FULL_DISK_ADVICE}`, {

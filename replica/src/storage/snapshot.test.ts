@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { quotaError } from "@rstore/proto/testing/quota-error";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 
 import type { FatalError } from "../errors.ts";
 import type { Machine } from "./machine.types.ts";
@@ -423,6 +424,14 @@ describe("receiving and installing", () => {
     follower = await openTest(path("follower"));
     expect(follower.notes).toEqual([]);
     expect(digest(follower.store)).toBe(digest(leader.store));
+  });
+
+  it("ends as on a full disk if a quota refuses the move of the received file", async () => {
+    await transfer(leader, follower, await leader.snapshots.create());
+    const received = await follower.incoming.finish();
+    using _rename = vi.spyOn(systemMachine.files, "rename").mockRejectedValueOnce(quotaError());
+    const failure = { exitCode: 76, message: expect.stringMatching(/moved into place.*quota/) };
+    await expect(follower.install(received)).rejects.toMatchObject(failure);
   });
 
   it("keeps the store when the next snapshot has removed the received file (A16)", async () => {

@@ -1,6 +1,8 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { createWriteStream, existsSync, mkdtempSync, rmSync, type WriteStream } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Writable } from "node:stream";
+import { quotaError } from "@rstore/proto/testing/quota-error";
 import { announced } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
@@ -8,7 +10,7 @@ import { replica } from "../../testing/client-harness.ts";
 
 vi.mock("node:fs", async (original) => {
   const fs = await original<typeof import("node:fs")>();
-  return { ...fs, createWriteStream: () => fs.createWriteStream("/dev/full") };
+  return { ...fs, createWriteStream: vi.fn(() => fs.createWriteStream("/dev/full")) };
 });
 
 test.skipIf(announced(existsSync("/dev/full") ? undefined : "there is no /dev/full")).each([
@@ -23,4 +25,21 @@ test.skipIf(announced(existsSync("/dev/full") ? undefined : "there is no /dev/fu
     code: 1,
     stderr: `rstore: ${file} is incomplete, because a write failed: ENOSPC: no space left on device, write. ${advice}\n`,
   });
+});
+
+test("an export that exceeds a quota says so", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-export-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const refusing = new Writable({ write: (_chunk, _encoding, done) => done(quotaError()) });
+  vi.mocked(createWriteStream).mockReturnValueOnce(refusing as WriteStream);
+  const { url } = await replica();
+  const { stderr } = await runCli([
+    "--endpoints",
+    url,
+    "--timeout",
+    "20s",
+    "export",
+    join(folder, "keys.jsonl"),
+  ]);
+  expect(stderr).toContain("a write failed: EDQUOT: disk quota exceeded");
 });

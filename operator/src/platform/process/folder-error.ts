@@ -1,13 +1,13 @@
+import { systemCodeOf } from "@rstore/proto/words/system-errors";
 import { LocalError } from "./local-error.ts";
 
-const full = "has no room left on its disk: free some space";
 const closed = "is not writable: check its owner and its mount";
 const noFolder = "is a file, or inside of one: remove the file";
 
 /** Explanations of system errors. */
 const problems: Readonly<Record<string, string>> = {
-  ENOSPC: full,
-  EDQUOT: full,
+  ENOSPC: "has no room left on its disk: free some space",
+  EDQUOT: "has no room left in its disk quota: delete files or raise the quota",
   EROFS: closed,
   EACCES: closed,
   EPERM: closed,
@@ -34,8 +34,8 @@ export async function writingInto<T>(
   try {
     return await write();
   } catch (cause) {
-    const { code, syscall } = cause as NodeJS.ErrnoException;
-    const problem = syscall === undefined || code === undefined ? undefined : problems[code];
+    const { syscall } = cause as NodeJS.ErrnoException;
+    const problem = syscall === undefined ? undefined : problems[String(systemCodeOf(cause))];
     throw problem === undefined ? cause : folderError(folder, problem, cause, mayChoose);
   }
 }

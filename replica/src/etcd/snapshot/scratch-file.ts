@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { type FileHandle, mkdir, open, rm, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { ReplicaError } from "../../runtime/replica-api.ts";
+import { isFull } from "../../storage/io-error.ts";
 import { snapshotError } from "./snapshot-error.ts";
 
 const MIB = 1024 * 1024;
@@ -55,8 +56,7 @@ export class ScratchFile {
         at += (await this.#file.write(data, at, data.length - at, position + at)).bytesWritten;
       }
     } catch (cause) {
-      const { code } = cause as NodeJS.ErrnoException;
-      throw code === "ENOSPC" || code === "EDQUOT" ? noSpace(this.#size, cause) : cause;
+      throw isFull(cause) ? noSpace(this.#size, cause) : cause;
     }
     return position;
   }
