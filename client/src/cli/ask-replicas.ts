@@ -174,7 +174,10 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
   }
 }
 
-/** Each of several clusters looks healthy by itself, while clients write to any of them (B3). */
+/**
+ * Each of several clusters looks healthy by itself, while clients write to any of them (B3). A cluster also looks healthy
+ * without a replica that has left it, so such endpoints get a note.
+ */
 async function foreignEndpoints(
   context: CommandContext,
   { header: { clusterId }, members }: MemberList,
@@ -183,6 +186,14 @@ async function foreignEndpoints(
   if (context.endpoints.length === 1) return [];
   const others = context.endpoints.filter((endpoint) => !memberUrls.includes(endpoint));
   const statuses = await Promise.all(others.map((endpoint) => statusForCheck(context, endpoint)));
+  for (const [at, status] of statuses.entries()) {
+    if (status === undefined || members.some(({ id }) => id === status.header.memberId)) continue;
+    const wasRemoved = status.role === "removed" && status.header.clusterId === clusterId;
+    if (!wasRemoved && status.header.clusterId !== 0n) continue;
+    context.progress(
+      `note: ${others[at]} ${wasRemoved ? "was removed" : "is blank"}, so it is not among the members below. If it should be a member, read its log`,
+    );
+  }
   const isForeign = ({ header, name, role }: ReplicaStatus): boolean => {
     if (header.clusterId !== clusterId) return header.clusterId !== 0n;
     // A copy of a lone member leads a cluster of its own, with the same ids.

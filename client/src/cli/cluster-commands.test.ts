@@ -66,6 +66,20 @@ test("an endpoint that is another address of a member is not shown as a further 
   const alias = await replicaOf(0xc1n, member.url);
   const run = await runCli(["--endpoints", `${member.url},${alias.url}`, "-o", "json", "status"]);
   expect(JSON.parse(run.stdout)).toMatchObject([{ endpoint: member.url }]);
+  expect(run.stderr).toBe("");
+});
+
+test.each([
+  ["status", "is blank", 0n, Role.UNINITIALIZED],
+  ["health --members", "is blank", 0n, Role.UNINITIALIZED],
+  ["hash", "was removed", 0xc1n, Role.REMOVED],
+])("%s names a given endpoint that it leaves out because it %s", async (command, why, clusterId, role) => {
+  const member = await replicaOf(0xc1n);
+  const outside = await replicaOf(clusterId, member.url);
+  outside.hooks.maintenance = { status: () => ({ header: { clusterId, memberId: 2n }, role }) };
+  const run = await runCli(["--endpoints", `${member.url},${outside.url}`, ...command.split(" ")]);
+  expect(run).toMatchObject({ code: 0, stderr: expect.stringContaining(`${outside.url} ${why}`) });
+  expect(run.stdout).not.toContain(outside.url);
 });
 
 test.each(["status", "hash"])(
