@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import {
   cpSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -93,8 +94,16 @@ test("the disk of a removed member is refused, since the cluster went on without
   await directory.markRemoved(9n);
   await close();
   await expect(Survivor.open(path, failed)).rejects.toThrow(
-    /member that was removed.* leave this folder out/,
+    /member that was removed.* leave this folder out.* salvage/,
   );
+});
+
+test("the error for a blank disk names the data that a reset has set aside", async () => {
+  const path = folderForTest();
+  await (await openDataDirectory(path, { randomBytes, decodeConfiguration, onFatal: failed })).close();
+  await expect(Survivor.open(path, failed)).rejects.toThrow(/no cluster: leave this folder out$/);
+  mkdirSync(join(path, "removed-1"));
+  await expect(Survivor.open(path, failed)).rejects.toThrow(/removed-1.* leave this folder out.* salvage/);
 });
 
 test("the error for a disk that has lost its store says what to do", async () => {

@@ -1,6 +1,8 @@
 import { randomBytes } from "node:crypto";
+import { readdirSync } from "node:fs";
 import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 import { formatId } from "@rstore/proto/words/ids";
+import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { Applier } from "../apply/applier.ts";
 import { decodeCommandBatch } from "../apply/command.ts";
 import { FatalError } from "../errors.ts";
@@ -43,9 +45,9 @@ export class Survivor {
       const { clusterId, removedIndex } = directory.identity;
       const problem =
         clusterId === undefined
-          ? "belongs to no cluster: leave this folder out"
+          ? blankProblem(dataDir)
           : removedIndex !== undefined
-            ? "belongs to a member that was removed from its cluster: leave this folder out"
+            ? `belongs to a member that was removed from its cluster: leave this folder out. ${LAST_DISK_ADVICE}`
             : directory.start.kind === "needsSnapshot"
               ? `has lost its store (${directory.start.reason}): leave this folder out. ${LAST_DISK_ADVICE}`
               : undefined;
@@ -131,4 +133,11 @@ export async function hasData(dataDir: string): Promise<boolean> {
 /** The time at which the leader proposed the entry. */
 function timeOf({ type, data }: Entry): number | undefined {
   return type === "normal" && data.length > 0 ? decodeCommandBatch(data).originTimeMs : undefined;
+}
+
+/** After members have left one by one, the data that a reset has set aside may be the last copy. */
+function blankProblem(dataDir: string): string {
+  const former = readdirSync(dataDir).find((name) => name.startsWith(REMOVED_PREFIX));
+  if (former === undefined) return "belongs to no cluster: leave this folder out";
+  return `belongs to no cluster, and has only the data of a removed member, in ${former}/: leave this folder out. ${LAST_DISK_ADVICE}`;
 }
