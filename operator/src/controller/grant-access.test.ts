@@ -55,11 +55,18 @@ function startServer(): Promise<FakeReplicaServer> {
 /** Returns the findings. */
 async function grant(
   seconds: number,
-  { leader = "a", isLeaderSilent = false, active = true, assertMayAct = () => {}, of = store } = {},
+  {
+    leader = "a",
+    isLeaderSilent = false,
+    active = true,
+    assertMayAct = () => {},
+    of = store,
+    status = {},
+  } = {},
 ) {
-  const slots = [{ index: 0, report: { kind: "member", memberId: "a" } }];
+  const slots = [{ index: 0, report: { kind: "member", memberId: "a", clusterId: "c1" } }];
   const configuration = { leader, isLeaderSilent, members: [{ id: "a", active }] };
-  const input = { slots, configuration, generation: 1, deleting: false } as unknown as PlanInput;
+  const input = { slots, configuration, status, generation: 1, deleting: false } as unknown as PlanInput;
   const observation = { input, addresses: new Map([[0, server.address]]) };
   const log = { record: () => {} } as unknown as AccessParts["log"];
   const env = [{ name: "RSTORE_CLIENT_TLS", value: of.clientTls }];
@@ -90,6 +97,13 @@ it("asks a member that follows the leader if the operator can't reach the leader
   await grant(0, { leader: "b", isLeaderSilent: true, active: false });
   expect(changes).toEqual([]);
   await grant(1, { leader: "b", isLeaderSilent: true });
+  expect(changes.at(-1)).toBe("enable");
+});
+
+it("does not change the rights on a volume of another cluster", async () => {
+  await grant(0, { status: { clusterId: "c2" } });
+  expect(changes).toEqual([]);
+  await grant(1, { status: { clusterId: "c1" } });
   expect(changes.at(-1)).toBe("enable");
 });
 

@@ -5,6 +5,7 @@ import { type ReplicaAddress, ReplicaClient } from "../member/replica-client.ts"
 import { ReplicaCallError } from "../member/replica-error.ts";
 import type { PlanInput } from "../plan/observation.ts";
 import type { Finding } from "../plan/outcome.ts";
+import { clusterIdsOf } from "../plan/view.ts";
 import { backupAccount } from "../platform/kubernetes/backup/build-backup.ts";
 import type { KeepParts } from "../platform/kubernetes/keep-certificates.ts";
 import { audienceOf } from "../platform/kubernetes/names.ts";
@@ -68,7 +69,10 @@ function memberToAsk({ input, addresses }: AccessParts["observation"]): ReplicaA
   const { leader, isLeaderSilent, members = [] } = input.configuration ?? {};
   const ids = isLeaderSilent ? members.filter(({ active }) => active).map(({ id }) => id) : [leader];
   const slot = input.slots.find(({ report }) => report.kind === "member" && ids.includes(report.memberId));
-  return slot && addresses.get(slot.index);
+  if (slot?.report.kind !== "member") return undefined;
+  // The volume of another cluster keeps its own rights.
+  const isOwn = slot.report.clusterId === input.status.clusterId || clusterIdsOf(input).length === 1;
+  return isOwn ? addresses.get(slot.index) : undefined;
 }
 
 /** Returns the grants that the store refuses. They don't stop the other changes, or one wrong name would leave the store open. */

@@ -226,6 +226,24 @@ describe("the configuration", () => {
     expect(configuration?.members[1]).toMatchObject({ active: true, caughtUp: expected.caughtUp });
   });
 
+  it("is that of the store's own cluster, although another cluster has a higher term", async () => {
+    const leaderOf = async (id: bigint) => {
+      const address = await serve({
+        identity: () => ({ ...stamped, clusterId: id }),
+        status: () => ({ role: Role.LEADER, header: { ...header, term: id } }),
+        listMembers: () => ({ ...list, configurationIndex: id }),
+      });
+      return { ...(await observeReplica(address, asNamed)), address };
+    };
+    const [own, other] = [await leaderOf(7n), await leaderOf(8n)];
+    const clusterId = "0000000000000007";
+    expect((await observeConfiguration([own, other], slotOf, { clusterId }))?.index).toBe(7n);
+    expect((await observeConfiguration([other], slotOf, { clusterId }))?.index).toBe(8n);
+    // A recovery waits for its new cluster while the status names the old one.
+    const recovery = { plan: "p", slot: 0, clusterId, disks: [], startedTime: "2026-01-01T00:00:00Z" };
+    expect((await observeConfiguration([own, other], slotOf, { clusterId, recovery }))?.index).toBe(8n);
+  });
+
   it("is unknown when nobody leads, or the supposed leader gives no linearizable answer", async () => {
     const refuse = (): List => {
       throw new Error("no quorum");

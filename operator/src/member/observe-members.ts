@@ -4,6 +4,7 @@ import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
+import type { ReplicatedStoreStatus } from "../api/v1alpha1/types.ts";
 import type { Configuration, ConfiguredMember, LogEnd, MemberKind, Report } from "../plan/observation.ts";
 import { hasCaughtUp, type Progress } from "./has-caught-up.ts";
 import { idToWire } from "./member-id.ts";
@@ -108,9 +109,11 @@ function hasProblem(status: StatusResponse | undefined, kind: keyof typeof probl
  * replicas' own reports only decide who is asked first.
  */
 export async function observeConfiguration(
-  replicas: readonly AskedReplica[],
+  asked: readonly AskedReplica[],
   slotOfName: (name: string) => number | undefined,
+  recorded: ReplicatedStoreStatus = {},
 ): Promise<Configuration | undefined> {
+  const replicas = preferOwnCluster(asked, recorded);
   const leaders = replicas.filter(({ status }) => status?.role === Role.LEADER).sort(byTerm);
   for (const leader of leaders) {
     const list = await answered(new ReplicaClient(leader.address).listMembers());
@@ -119,6 +122,20 @@ export async function observeConfiguration(
     return configurationFrom(list, leader.status!.commitIndex, slotOfName);
   }
   return observeByFollowers(replicas, slotOfName);
+}
+
+/**
+ * Leaves out other clusters if a member of the store's own cluster answers: terms of different clusters can't be compared.
+ * During a recovery the status still names the old cluster.
+ */
+function preferOwnCluster(
+  replicas: readonly AskedReplica[],
+  { clusterId, recovery }: ReplicatedStoreStatus,
+): readonly AskedReplica[] {
+  const members = replicas.filter(({ answer }) => answer?.kind === "member");
+  const foreign = members.filter(({ answer }) => answer?.kind === "member" && answer.clusterId !== clusterId);
+  if (foreign.length === members.length || recovery?.startedTime !== undefined) return replicas;
+  return replicas.filter((replica) => !foreign.includes(replica));
 }
 
 /** Each of them may take until its deadline. */

@@ -174,7 +174,11 @@ async function configurationOf(
     const address = addresses.get(slot);
     return address === undefined ? [] : [{ ...replica, address }];
   });
-  const configuration = await observeConfiguration(asked, (name) => slotOf(store, name));
+  const configuration = await observeConfiguration(
+    asked,
+    (name) => slotOf(store, name),
+    objects.resource.status,
+  );
   if (configuration === undefined) return undefined;
   // The status names each member after its present pod. The name in the configuration may be that of an earlier slot.
   const remembered = objects.resource.status?.members ?? [];

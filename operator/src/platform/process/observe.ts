@@ -41,7 +41,7 @@ const readyTimeoutMs = 1_000;
 export async function observe(parts: ObserveParts): Promise<Observation> {
   const { resource, replicas, tls, wantedHash, nowMs, drawnClusterId } = parts;
   const asked = await askAll(replicas, tls);
-  const configuration = await observeConfiguration([...asked.values()], slotOfName);
+  const configuration = await observeConfiguration([...asked.values()], slotOfName, resource.status);
   forgetHandedOver(parts.handovers, configuration?.leader);
   forgetEndedProcesses(parts);
   const removed = [...parts.removed].map(([id, index]) => ({ id, index }));
