@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Issued } from "../../certificates/store-certificates.ts";
 import type { CallerTls } from "../../member/replica-client.ts";
@@ -51,7 +51,11 @@ export class LocalCertificates {
       "../../certificates/store-certificates.ts"
     );
     const { ca, caKey, replica, replicaKey, admin, adminKey } = this.#files;
-    const authority = await this.#kept(ca, caKey, () => createStoreAuthority("local", nowMs));
+    const authority = await this.#kept(ca, caKey, () => {
+      // The certificates of an earlier authority would be refused. They are deleted first, in case of a crash.
+      for (const file of [replica, admin, ca]) rmSync(file, { force: true });
+      return createStoreAuthority("local", nowMs);
+    });
     const isDue = (cert: string): boolean => isRenewalDue(cert, nowMs);
     const hosts = ["localhost", localHost, "::1"];
     await this.#kept(replica, replicaKey, () => issueMember(authority, hosts, nowMs), isDue);
