@@ -3,7 +3,12 @@ export type { PlanInput } from "./plan/observation.ts";
 export type { Plan } from "./plan/plan.ts";
 export type { Step } from "./plan/step.ts";
 export { removeDeletedClaims } from "./platform/process/claim.ts";
-export { DirectoryHeldError, type DirectoryLock, lockDirectory } from "./platform/process/directory-lock.ts";
+export {
+  DirectoryHeldError,
+  type DirectoryLock,
+  lockDirectory,
+  lockFilePath,
+} from "./platform/process/directory-lock.ts";
 export { writingInto } from "./platform/process/folder-error.ts";
 export { isSettled } from "./platform/process/is-settled.ts";
 export { keeperFilePath, readKeeperFile } from "./platform/process/keeper-file.ts";

@@ -1,7 +1,7 @@
 import { chmod, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName, REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { foreignNames } from "../storage/foreign-files.ts";
 import { durableRename, layoutOf, unusable } from "../storage/layout.ts";
@@ -70,7 +70,7 @@ async function isReplaced({ old, memberId }: Replacement): Promise<boolean> {
  */
 async function asideOrRemove(replacement: Replacement): Promise<string | undefined> {
   const { recovered } = replacement;
-  const aside = (await files.list(recovered)).find((name) => name.startsWith(REMOVED_PREFIX));
+  const aside = (await files.list(recovered)).find(isRemovedName);
   if (aside === undefined && !(await isReplaced(replacement))) await files.remove(recovered);
   return aside;
 }

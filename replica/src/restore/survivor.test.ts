@@ -102,8 +102,10 @@ test("the error for a blank disk names the data that a reset has set aside", asy
   const path = folderForTest();
   await (await openDataDirectory(path, { randomBytes, decodeConfiguration, onFatal: failed })).close();
   await expect(Survivor.open(path, failed)).rejects.toThrow(/no cluster: leave this folder out$/);
-  mkdirSync(join(path, "removed-1"));
-  await expect(Survivor.open(path, failed)).rejects.toThrow(/removed-1.* leave this folder out.* salvage/);
+  mkdirSync(join(path, "removed-0000000000000001"));
+  await expect(Survivor.open(path, failed)).rejects.toThrow(
+    /removed-0000000000000001.* leave this folder out.* salvage/,
+  );
 });
 
 test("the error for a disk that has lost its store says what to do", async () => {

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 import { formatId } from "@rstore/proto/words/ids";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { Applier } from "../apply/applier.ts";
 import { decodeCommandBatch } from "../apply/command.ts";
 import { FatalError } from "../errors.ts";
@@ -137,7 +137,7 @@ function timeOf({ type, data }: Entry): number | undefined {
 
 /** After members have left one by one, the data that a reset has set aside may be the last copy. */
 function blankProblem(dataDir: string): string {
-  const former = readdirSync(dataDir).find((name) => name.startsWith(REMOVED_PREFIX));
+  const former = readdirSync(dataDir).find(isRemovedName);
   if (former === undefined) return "belongs to no cluster: leave this folder out";
   return `belongs to no cluster, and has only the data of a removed member, in ${former}/: leave this folder out. ${LAST_DISK_ADVICE}`;
 }

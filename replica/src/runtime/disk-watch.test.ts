@@ -35,10 +35,12 @@ test("a full disk names the data that was set aside, until that data is gone", a
     usage: () => ({ usedBytes: 1e8, fileBytes: 1e8 }),
     faults: { statfs: async () => ({ freeBytes: 1, totalBytes: 1e9 }) },
   });
-  let names = ["damaged-store", "log", "removed-01", "store"];
+  let names = ["damaged-store", "log", "removed-0000000000000001", "store"];
   const disk = new DiskWatch(space, { isDebug: false, record() {} }, async () => names);
   await disk.check();
-  expect(disk.problem()).toMatch(/^the disk is almost full.* \(removed-01\/, damaged-store\/\)/);
+  expect(disk.problem()).toMatch(
+    /^the disk is almost full.* \(removed-0000000000000001\/, damaged-store\/\)/,
+  );
   names = ["log", "store"];
   await disk.check();
   expect(disk.problem()).toBe("the disk is almost full: delete keys and compact, or enlarge the disk");

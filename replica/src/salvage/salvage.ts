@@ -2,7 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { SalvagePart, SalvageRequest, SalvageResult } from "@rstore/proto/backup/salvage-stream";
 import { formatId } from "@rstore/proto/words/ids";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { type Layout, layoutOf } from "../storage/layout.ts";
 import { lockDirectory } from "../storage/system/directory-lock.ts";
@@ -121,7 +121,7 @@ function clusterOf({ directory }: Layout, survey: Survey, log: SalvagedLog | und
     throw new FatalError("wrongDirectory", message);
   }
   if (log?.bounds.lastIndex === 0n && !log.isEndLost && survey.newestRevision === 0) {
-    const former = readdirSync(directory).find((name) => name.startsWith(REMOVED_PREFIX));
+    const former = readdirSync(directory).find(isRemovedName);
     const advice = former
       ? `the data of its former member is in ${join(directory, former)}`
       : "it has no keys";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import type { Layout } from "./layout.ts";
 import type { FileSystem } from "./machine.types.ts";
@@ -28,9 +28,7 @@ export async function foreignFile(files: FileSystem, layout: Layout): Promise<st
 export async function foreignNames(files: FileSystem, layout: Layout): Promise<readonly string[]> {
   const own = Object.values(layout).filter((path) => path !== layout.snapshots);
   const names = await files.list(layout.directory);
-  return names.filter(
-    (name) => !name.startsWith(REMOVED_PREFIX) && !own.includes(join(layout.directory, name)),
-  );
+  return names.filter((name) => !isRemovedName(name) && !own.includes(join(layout.directory, name)));
 }
 
 /** Only the first start is refused. A file that appears later must not keep a member from starting. */

@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName, REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { appliedOf, initialConfiguration, LocalDirectory } from "./data-directory.ts";
 import { releaseReserveIfFull } from "./disk-space.ts";
@@ -221,7 +221,7 @@ async function finishReset(context: OpenContext): Promise<void> {
 async function makeRoomFor(files: FileSystem, { directory }: Layout, target: string): Promise<void> {
   for (const name of await files.list(directory)) {
     const path = join(directory, name);
-    if (name.startsWith(REMOVED_PREFIX) && path !== target) await files.remove(path);
+    if (isRemovedName(name) && path !== target) await files.remove(path);
   }
   await files.makeFolder(target);
 }

@@ -25,6 +25,16 @@ describe("reset", () => {
     expect(readdirSync(at(kept[0]!)).sort()).toEqual(["raft", "store", "superblock"]);
   });
 
+  it("keeps the user's copy of a former member's data", async () => {
+    await seeded(10, 5);
+    const copy = at("removed-00000000000000aa.keep");
+    mkdirSync(copy);
+    const old = await open();
+    await old.markRemoved(9n);
+    opened.push(await old.reset({ clusterId, memberId: old.identity.memberId, removedIndex: undefined }));
+    expect(existsSync(copy)).toBe(true);
+  });
+
   it("is refused for another cluster, for another member, and without a removal", async () => {
     await seeded(10, 5);
     const directory = await open();

@@ -1,13 +1,10 @@
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { layoutOf } from "./layout.ts";
 
 /** The entries of a data directory with data that was set aside: first that of a removed member, then a damaged store. */
 export function setAsideAmong(names: readonly string[]): string[] {
   const { damagedStore } = layoutOf(".");
-  return [
-    ...names.filter((name) => name.startsWith(REMOVED_PREFIX)),
-    ...names.filter((name) => name === damagedStore),
-  ];
+  return [...names.filter(isRemovedName), ...names.filter((name) => name === damagedStore)];
 }
 
 /** Adds these entries to a message about a full disk. They may be the last copy of the data while the cluster is down. */

@@ -396,7 +396,7 @@ describe("receiving and installing", () => {
     const description = await leader.snapshots.create();
     await follower.close();
     const aside = ["removed-0000000000000001", "damaged-store"];
-    for (const name of aside) mkdirSync(path(`follower/${name}`));
+    for (const name of [...aside, "removed-0000000000000001.keep"]) mkdirSync(path(`follower/${name}`));
     const left = (): string[] => aside.filter((name) => existsSync(path(`follower/${name}`)));
     const roomOf = 2 * description.sizeBytes;
     let enoughWith = 1;

@@ -11,7 +11,7 @@ import type {
 } from "@rstore/proto/backup/restore-stream";
 import { shellWord } from "@rstore/proto/program/shell-word";
 import { noAccessTo } from "@rstore/proto/words/no-access";
-import { REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
+import { isRemovedName, REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import type { CliIo, CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
@@ -143,7 +143,7 @@ function besides(folder: string): string {
 
 async function interruptedAmong(paths: readonly string[]): Promise<InterruptedRecovery | undefined> {
   for (const folder of await Promise.all(paths.map((path) => behindLinks(path)))) {
-    const asideName = (await namesIn(besides(folder))).find((name) => name.startsWith(REMOVED_PREFIX));
+    const asideName = (await namesIn(besides(folder))).find(isRemovedName);
     if (asideName !== undefined) return { folder, aside: join(besides(folder), asideName) };
   }
   return undefined;

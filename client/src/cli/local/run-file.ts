@@ -1,6 +1,6 @@
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DirectoryHeldError, type DirectoryLock, lockDirectory } from "@rstore/operator/local";
+import { DirectoryHeldError, type DirectoryLock, lockDirectory, lockFilePath } from "@rstore/operator/local";
 
 function runPath(folder: string): string {
   return join(folder, "run.json");
@@ -63,6 +63,8 @@ export async function lockWhenEnded(folder: string, onWait: () => void): Promise
 }
 
 export function isUnlocked(folder: string): boolean {
+  // Locking would create the file, also in a folder that was named by mistake.
+  if (statSync(lockFilePath(folder), { throwIfNoEntry: false }) === undefined) return true;
   try {
     lockDirectory(folder, "read").release();
     return true;

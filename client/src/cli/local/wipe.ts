@@ -6,6 +6,7 @@ import {
   LocalError,
   localCommand,
   lockDirectory,
+  lockFilePath,
   removeDeletedClaims,
   storeFiles,
   storeFolder,
@@ -16,15 +17,16 @@ import type { CliIo } from "../context.ts";
 export function wipe(data: string, io: CliIo): string {
   const folder = storeFolder(io.cwd, data);
   const files = storeFiles(folder);
-  if (!files.some((path) => existsSync(path))) {
+  // An earlier version numbered the folders from 1.
+  const disks = Array.from({ length: 10 }, (_, slot) => join(folder, `replica-${slot}`));
+  // Files such as store.yaml and tls/ca.key are common in other folders, too.
+  const wasStarted = [lockFilePath(folder), ...disks].some((path) => existsSync(path));
+  if (!wasStarted || !files.some((path) => existsSync(path))) {
     throw new LocalError(`there is no local cluster in ${folder}: name its folder with --data`);
   }
   const lock = lockStopped(folder);
   try {
-    // An earlier version numbered the folders from 1.
-    for (let slot = 0; slot <= 9; slot++) {
-      rmSync(join(folder, `replica-${slot}`), { recursive: true, force: true });
-    }
+    for (const path of disks) rmSync(path, { recursive: true, force: true });
     removeDeletedClaims(folder);
     for (const path of files) rmSync(path, { force: true });
   } finally {

@@ -34,10 +34,11 @@ test("only the directory with the uid is deleted (E1)", () => {
   deleteClaim(dir, uid);
 });
 
-test("the leftovers of an interrupted deletion are removed", () => {
-  makeClaim(dir);
-  mkdirSync(join(folder, "deleted-x"));
-  writeFileSync(join(folder, "store.yaml"), "");
+test("the leftovers of an interrupted deletion are removed, and the user's files stay", () => {
+  const leftover = `deleted-${makeClaim(dir)}`;
+  mkdirSync(join(folder, leftover));
+  const others = [`${leftover}.tgz`, "deleted-users.csv"];
+  for (const name of others) writeFileSync(join(folder, name), "");
   removeDeletedClaims(folder);
-  expect(readdirSync(folder).sort()).toEqual(["replica-0", "store.yaml"]);
+  expect(readdirSync(folder).sort()).toEqual([...others, "replica-0"]);
 });

@@ -6,6 +6,8 @@ import { readFileIfThere, writeFileDurably } from "./durable-file.ts";
 /** A file in the data directory of a replica, with the uid of the directory. */
 const claimFile = "claim";
 const deletedPrefix = "deleted-";
+/** The whole name must match, because the folder of a store may have files of its user. */
+const deletedName = new RegExp(`^${deletedPrefix}[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`);
 
 /** undefined: there is no claimed directory. */
 export function claimUid(dataDir: string): string | undefined {
@@ -37,6 +39,6 @@ export function deleteClaim(dataDir: string, uid: string): void {
 /** Finishes deletions that a crash interrupted. */
 export function removeDeletedClaims(folder: string): void {
   for (const name of readdirSync(folder)) {
-    if (name.startsWith(deletedPrefix)) rmSync(join(folder, name), { recursive: true, force: true });
+    if (deletedName.test(name)) rmSync(join(folder, name), { recursive: true, force: true });
   }
 }

@@ -11,9 +11,13 @@ export interface DirectoryLock {
 /** Another process has the lock. */
 export class DirectoryHeldError extends LocalError {}
 
+export function lockFilePath(dataDir: string): string {
+  return join(dataDir, "lock.db");
+}
+
 /** Lets one process at a time use a data folder. The operating system releases the lock when the process ends. */
 export function lockDirectory(dataDir: string, purpose?: LockPurpose): DirectoryLock {
-  const lock = lockFile(join(dataDir, "lock.db"), purpose);
+  const lock = lockFile(lockFilePath(dataDir), purpose);
   if (lock.kind === "taken") return lock;
   const { kind, cause } = lock;
   if (kind === "unsupported") throw folderError(dataDir, `can't be locked: ${NO_LOCKS_TEXT}`, cause);
