@@ -1,4 +1,6 @@
 import { customResourceDefinition } from "@rstore/operator/internal/api/v1alpha1/custom-resource-definition";
+import { createKubeClient } from "@rstore/operator/internal/kube/kube-client";
+import { kubeConfigFromFile } from "@rstore/operator/internal/kube/kube-config";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ApiServer, startApiServer } from "./api-server.ts";
 import { requiredAssets } from "./assets.ts";
@@ -246,5 +248,39 @@ describe("a ReplicatedStore", () => {
   it("has a description of each field", async () => {
     const text = await kubectl.run("explain", "rstore.spec.storage.whenDeleted");
     expect(text).toContain("What becomes of all claims when the resource is deleted");
+  });
+});
+
+describe("a patch with the uid of an earlier object of the same name", () => {
+  const labels = { app: "replaced" };
+  const pod = { containers: [{ name: "replica", image: "none" }] };
+
+  beforeAll(async () => {
+    await kubectl.apply({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
+  });
+
+  it.each([
+    ["Pod", "v1", pod],
+    [
+      "PersistentVolumeClaim",
+      "v1",
+      { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    ],
+    [
+      "StatefulSet",
+      "apps/v1",
+      { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
+    ],
+  ])("is a conflict for a %s", async (kind, apiVersion, spec) => {
+    const client = createKubeClient(kubeConfigFromFile(api.kubeconfig), {
+      fieldManager: "test",
+      plurals: {},
+    });
+    const metadata = { namespace: "default", name: "replaced" };
+    await client.create({ apiVersion, kind, metadata, spec });
+    const patch = (fields: object) =>
+      client.mergePatch({ apiVersion, kind, ...metadata }, { metadata: fields });
+    await expect(patch({ uid: "earlier", labels })).rejects.toMatchObject({ code: "conflict" });
+    await expect(patch({ labels: { app: "not valid" } })).rejects.toMatchObject({ code: "invalid" });
   });
 });

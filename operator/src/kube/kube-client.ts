@@ -64,7 +64,7 @@ export interface KubeClient {
   replace<T extends KubernetesObject>(object: T): Promise<T>;
   /** Like `replace`, for the status only. */
   replaceStatus<T extends CustomObject>(object: T, how?: StatusManner): Promise<T>;
-  /** A JSON merge patch. With metadata.resourceVersion in it, only that version is patched. */
+  /** A JSON merge patch. Rejects with a conflict if it has another metadata.uid or resourceVersion than the object. */
   mergePatch<T extends KubernetesObject>(ref: ObjectRef, patch: object): Promise<T>;
   /** Returns false if the object does not exist. Rejects with a conflict if a precondition does not hold. */
   delete(ref: ObjectRef, preconditions: DeletePreconditions, how?: DeleteManner): Promise<boolean>;

@@ -60,6 +60,9 @@ function codeOf(status: number, { message, reason, details }: Status): KubeError
   if (status === 400 && message?.includes("strict decoding error: unknown field")) return "unknown-field";
   if (status === 404) return "not-found";
   if (status === 409) return reason === "AlreadyExists" ? "already-exists" : "conflict";
+  // The API server takes the uid in a patch for a change of that field if another object has the name by now.
+  if (status === 422 && details?.causes?.some(({ field }) => field === "metadata.uid") === true)
+    return "conflict";
   if (status === 400 || status === 405 || status === 413 || status === 415 || status === 422)
     return "invalid";
   if (status === 401 || status === 403) return "forbidden";
@@ -69,7 +72,7 @@ function codeOf(status: number, { message, reason, details }: Status): KubeError
 interface Status {
   readonly message?: string;
   readonly reason?: string;
-  readonly details?: { readonly causes?: readonly { readonly reason?: string }[] };
+  readonly details?: { readonly causes?: readonly { readonly reason?: string; readonly field?: string }[] };
 }
 
 function statusOf(body: unknown): Status {
