@@ -1,3 +1,5 @@
+import { nameSystemErrors } from "@rstore/proto/words/system-errors";
+
 /** The reasons why the process ends, with their exit codes. See docs/reference/exit-codes.md. */
 export const exitCodes = {
   ok: 0,
@@ -58,7 +60,7 @@ export function fatalFields(error: unknown): FatalFields {
   return {
     reason,
     exitCode: exitCodes[reason],
-    message: error instanceof Error ? error.message : String(error),
+    message: error instanceof Error ? nameSystemErrors(error.message, error) : String(error),
     err: reason === "internal" ? original : undefined,
   };
 }

@@ -66,7 +66,7 @@ export const folders: readonly Folder[] = [
 
   { name: "replica/src/assert.ts", imports: [] },
   { name: "replica/src/prefix-end.ts", imports: [], pure: true },
-  { name: "replica/src/errors.ts", imports: [] },
+  { name: "replica/src/errors.ts", imports: ["proto/src/words"] },
   { name: "replica/src/listen.ts", imports: ["proto/src/program", "replica/src/errors.ts"] },
   { name: "replica/src/guard-requests.ts", imports: [] },
   { name: "replica/src/request-authority.ts", imports: [] },

@@ -1,8 +1,9 @@
 import { readFileSync } from "node:fs";
+import { quotaError } from "@rstore/proto/testing/quota-error";
 import { expect, it } from "vitest";
 import { RstoreError } from "../errors.ts";
 import { peerPortError } from "../peer-url.ts";
-import { adviceFrom, exitCodes } from "./exit-codes.ts";
+import { adviceFrom, exitCodes, messageFrom } from "./exit-codes.ts";
 
 function failedBy(code: string): RstoreError {
   return new RstoreError("unavailable", "can't connect", { cause: Object.assign(new Error(), { code }) });
@@ -115,3 +116,11 @@ it.each(["SELF_SIGNED_CERT_IN_CHAIN", "UNABLE_TO_VERIFY_LEAF_SIGNATURE"])(
     expect(adviceFrom(peerPortError(failedBy(code)))).toMatch(/different authorities, put both/);
   },
 );
+
+it.each([
+  ["a write", quotaError()],
+  ["a synchronous write", Object.assign(new Error("UNKNOWN: unknown error, write"), { errno: -122 })],
+])("the message names a quota that has refused %s", (_, cause) => {
+  const error = new Error(`can't write a.tgz: ${cause.message}`, { cause });
+  expect(messageFrom(error)).toBe("can't write a.tgz: EDQUOT: disk quota exceeded, write");
+});

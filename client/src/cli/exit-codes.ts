@@ -1,4 +1,5 @@
 import { type ConnectionFault, connectionFault } from "@rstore/proto/words/connection-failure";
+import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { idText } from "../bytes.ts";
 import { isConnectionError, isSilence, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
 
@@ -31,7 +32,7 @@ export class CliError extends Error {
  * hexadecimal digits.
  */
 export function messageFrom(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = error instanceof Error ? nameSystemErrors(error.message, error) : String(error);
   if (!(error instanceof RstoreError)) return message;
   return message.replace(/(?<=\blease )\d+/g, (id) => idText(BigInt(id)));
 }

@@ -1,4 +1,3 @@
-import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { usageHint } from "@rstore/proto/words/usage-hint";
 import { Command, CommanderError, Option } from "commander";
 import { version } from "../version.ts";
@@ -133,7 +132,7 @@ function report(error: unknown, io: CliIo): void {
   const message = messageFrom(error);
   if (message === "") return;
   for (const text of [message, adviceFrom(error)]) {
-    if (text !== undefined) io.stderr.write(`rstore: ${typedCommands(nameSystemErrors(text), io.env)}\n`);
+    if (text !== undefined) io.stderr.write(`rstore: ${typedCommands(text, io.env)}\n`);
   }
   if (exitCodeFrom(error) === exitCodes.error && error instanceof Error && !(error instanceof CliError)) {
     if (io.env.RSTORE_DEBUG !== undefined) io.stderr.write(`${error.stack}\n`);

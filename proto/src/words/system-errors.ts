@@ -9,6 +9,7 @@ const unnamed: ReadonlyMap<unknown, { readonly code: string; readonly text: stri
 interface SystemError {
   readonly code?: unknown;
   readonly errno?: unknown;
+  readonly cause?: unknown;
 }
 
 /** The `code` of an error. Unlike that field, it can be EDQUOT or ESTALE. */
@@ -19,12 +20,17 @@ export function systemCodeOf(error: unknown): unknown {
 
 /**
  * Replaces Node.js's texts for unknown errors in a message. The text of a synchronous write has no number, so the number is
- * taken from `error`.
+ * taken from `error` or its causes.
  */
-export function nameSystemErrors(message: string, error?: SystemError): string {
+export function nameSystemErrors(message: string, error?: unknown): string {
   const unknown = /Unknown system error (-\d+): Unknown system error \1|UNKNOWN: unknown error/g;
   return message.replace(unknown, (found, number: string | undefined) => {
-    const known = unnamed.get(number === undefined ? error?.errno : Number(number));
+    const known = unnamed.get(number === undefined ? errnoOf(error) : Number(number));
     return known === undefined ? found : `${known.code}: ${known.text}`;
   });
+}
+
+function errnoOf(error: unknown): unknown {
+  const { errno, cause } = (error ?? {}) as SystemError;
+  return errno ?? (cause === undefined ? undefined : errnoOf(cause));
 }
