@@ -12,8 +12,7 @@ export interface FileSetting {
 /** The settings of a YAML file by their keys. Throws FatalError invalidConfiguration. */
 export function readConfigFile(path: string): Map<string, FileSetting> {
   const lines = new LineCounter();
-  const document = parseFile(path, lines);
-  const values: unknown = document.toJS();
+  const { document, values } = parseFile(path, lines);
   if (values === null || values === undefined) return new Map();
   if (!isMap(document.contents)) {
     throw invalid(`configuration file ${path}: expected a map of settings, such as "name: a"`);
@@ -34,7 +33,9 @@ function parseFile(path: string, lineCounter: LineCounter) {
   try {
     const document = parseDocument(readTextFile(path), { lineCounter });
     if (document.errors[0] !== undefined) throw document.errors[0];
-    return document;
+    // Throws for an alias without an anchor, such as *.example.com without quotes.
+    const values: unknown = document.toJS();
+    return { document, values };
   } catch (cause) {
     throw invalid(`configuration file ${path} cannot be read: ${(cause as Error).message}`, cause);
   }

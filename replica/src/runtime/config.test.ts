@@ -210,6 +210,11 @@ describe("invalid settings are refused with the setting and the limit", () => {
     );
   });
 
+  test("a value that YAML takes for an alias", () => {
+    const path = file("allowedOrigins: *.example.com");
+    expect(problem(() => loadConfig({}, {}, path))).toMatch(/cannot be read: .*alias.*\.example\.com/);
+  });
+
   test("a missing file", () => {
     expect(problem(() => loadConfig({}, {}, "/nowhere/x.yaml"))).toMatch(/\/nowhere\/x.yaml cannot be read/);
   });

@@ -51,6 +51,13 @@ test.each([
   expect(problemsOf(`${head}${rest}\n`)).toEqual([problem]);
 });
 
+test.each([
+  ["*.example.com", /alias.*\.example\.com/],
+  ["&a [*a]", /circular/],
+])("the unusable alias in %s is refused, so that the store keeps running", (value, problem) => {
+  expect(problemsOf(`${head}spec:\n  replicas: ${value}\n`)).toEqual([expect.stringMatching(problem)]);
+});
+
 test("a field without a value has its default", () => {
   const file = parseStoreFile(`${head}spec:\n  replicas:\n  raft:\n    electionTimeoutSeconds:\n`);
   expect(file.kind === "valid" && [file.spec.replicas, file.spec.raft.electionTimeoutSeconds]).toEqual([

@@ -29,10 +29,15 @@ export function readStoreFile(folder: string): StoreFile {
 
 export function parseStoreFile(text: string): StoreFile {
   const document = parseDocument(text);
-  if (document.errors.length > 0) {
-    return refused(document.errors.map(({ message }) => message.split("\n")[0]!.replace(/:$/, "")));
+  if (document.errors.length > 0) return refused(document.errors.map(firstLine));
+  let resource: unknown;
+  try {
+    // The first call throws for an alias without an anchor, and the second for an alias inside its own anchor.
+    resource = document.toJS();
+    JSON.stringify(resource);
+  } catch (error) {
+    return refused([`${firstLine(error as Error)}; put a text that begins with * in quotes`]);
   }
-  const resource: unknown = document.toJS();
   if (!isMap(resource)) return refused([`the file must have a ${kind}: restore it from status.json`]);
   const problems = [
     ...(resource.apiVersion === apiVersion ? [] : [`apiVersion: must be ${apiVersion}`]),
@@ -46,6 +51,10 @@ export function parseStoreFile(text: string): StoreFile {
   const spec = withoutNulls(resource.spec) as Record<string, unknown>;
   const garbled = garbledText(spec, "spec");
   return garbled.length > 0 ? refused(garbled) : checkSpec(spec);
+}
+
+function firstLine({ message }: Error): string {
+  return message.split("\n")[0]!.replace(/:$/, "");
 }
 
 function refused(problems: readonly string[]): StoreFile {
