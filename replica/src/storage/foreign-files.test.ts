@@ -11,7 +11,7 @@ function create(path: string): void {
   writeFileSync(path, "");
 }
 
-it.each(["log", "log/app.log", "snapshots/first.backup", "incoming/mail"])(
+it.each(["log", "log/app.log", "snapshots/first.backup", "incoming/mail", "raft/raft.db", "store/orders"])(
   "the first start refuses a directory with %s, and leaves that file",
   async (name) => {
     create(at("data", name));
@@ -19,6 +19,12 @@ it.each(["log", "log/app.log", "snapshots/first.backup", "incoming/mail"])(
     expect(existsSync(at("data", name))).toBe(true);
   },
 );
+
+it("the first start accepts hidden files and lost+found in store/", async () => {
+  create(at("data", "store/.keep"));
+  mkdirSync(at("data", "store/lost+found"));
+  await expect(open(at("data"))).resolves.toBeDefined();
+});
 
 it("the error for a log/ that is a mount point says so", async () => {
   mkdirSync(at("data", "log"), { recursive: true });

@@ -7,6 +7,8 @@ import { isOfLog } from "./segments/segment-maker.ts";
 
 const isSnapshotId = (name: string): boolean => /^[0-9a-f]{16}$/.test(name);
 const isOfIncoming = (name: string): boolean => /^(data\.mdb|description\.json)/.test(name);
+/** File systems and tools add `lost+found` and hidden files, such as `.nfs…` and `.keep`. */
+const isOfEnvironment = (name: string): boolean => /^(data\.mdb|\.|(damaged|starts|lost\+found)$)/.test(name);
 
 /** The first path that no replica has created in the folders that a replica deletes. Other programs use the same names. */
 export async function foreignFile(files: FileSystem, layout: Layout): Promise<string | undefined> {
@@ -14,6 +16,8 @@ export async function foreignFile(files: FileSystem, layout: Layout): Promise<st
     [layout.log, isOfLog],
     [layout.snapshots, isSnapshotId],
     [layout.incoming, isOfIncoming],
+    [layout.raft, isOfEnvironment],
+    [layout.store, isOfEnvironment],
   ] as const) {
     const found = await files.stat(folder);
     if (found === undefined) continue;
@@ -36,7 +40,7 @@ export async function refuseForeignFiles(files: FileSystem, layout: Layout): Pro
   if (await files.stat(layout.superblock)) return;
   const path = await foreignFile(files, layout);
   if (path === undefined) return;
-  const message = `${path} is not a file of rstore, and a replica deletes log, snapshots and incoming in its data directory: move it away, or give the replica a directory of its own`;
+  const message = `${path} is not a file of rstore, and a replica deletes log, raft, store, snapshots and incoming in its data directory: move it away, or give the replica a directory of its own`;
   throw new FatalError("directoryUnusable", message);
 }
 
