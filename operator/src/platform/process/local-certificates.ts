@@ -1,4 +1,5 @@
-import { mkdirSync, rmSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Issued } from "../../certificates/store-certificates.ts";
 import type { CallerTls } from "../../member/replica-client.ts";
@@ -21,13 +22,30 @@ export function tlsFiles(folder: string) {
   };
 }
 
+/** Whether `tls/` has an authority that no local store has made. A damaged certificate counts as the store's. */
+export function hasForeignAuthority(folder: string): boolean {
+  const cert = readFileIfThere(tlsFiles(folder).ca);
+  try {
+    return cert !== undefined && new X509Certificate(cert).subject !== "CN=rstore local";
+  } catch {
+    return false;
+  }
+}
+
+/** Whether a new authority would overwrite the certificates and keys of the user. */
+export function lacksForeignKey(folder: string): boolean {
+  return !existsSync(tlsFiles(folder).caKey) && hasForeignAuthority(folder);
+}
+
 /** The authority of a local store, with one certificate for all replicas and one for the person who runs them. */
 export class LocalCertificates {
+  readonly #folder: string;
   readonly #files: ReturnType<typeof tlsFiles>;
   #administrator: CallerTls | undefined;
   #checkedMs = Number.NEGATIVE_INFINITY;
 
   constructor(folder: string) {
+    this.#folder = folder;
     this.#files = tlsFiles(folder);
     mkdirSync(join(folder, "tls"), { recursive: true, mode: 0o700 });
   }
@@ -45,8 +63,8 @@ export class LocalCertificates {
 
   /** The certificate for calls to replicas. Issues missing certificates, and new ones in good time. */
   async administrator(nowMs: number): Promise<CallerTls> {
-    if (this.#administrator !== undefined && nowMs < this.#checkedMs + checkEveryMs)
-      return this.#administrator;
+    const skipsCheck = nowMs < this.#checkedMs + checkEveryMs || lacksForeignKey(this.#folder);
+    if (this.#administrator !== undefined && skipsCheck) return this.#administrator;
     const { createStoreAuthority, isRenewalDue, issueAdministrator, issueMember } = await import(
       "../../certificates/store-certificates.ts"
     );

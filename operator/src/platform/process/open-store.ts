@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { claimUid, removeDeletedClaims } from "./claim.ts";
 import { type KeeperFile, keeperFilePath, readKeeperFile, writeKeeperFile } from "./keeper-file.ts";
-import { tlsFiles } from "./local-certificates.ts";
+import { hasForeignAuthority, lacksForeignKey, tlsFiles } from "./local-certificates.ts";
 import { LocalError } from "./local-error.ts";
 import { checkPortRanges, checkPortsFree } from "./ports.ts";
 import { type Ports, slotAddress, slotAddresses, slotsMax } from "./slot-address.ts";
@@ -61,6 +61,12 @@ export async function openStore(
   removeDeletedClaims(folder);
   const before = readKeeperFile(folder);
   const keeper = settleKeeper(folder, before, asked);
+  if (keeper.tls === true && lacksForeignKey(folder)) {
+    const { ca, caKey } = tlsFiles(folder);
+    throw new LocalError(
+      `this cluster has not made the authority ${ca}, and ${caKey} is missing: add that key, move the folder tls away, or choose another folder with --data`,
+    );
+  }
   const { resource, unused } = settleResource(folder, asked);
   const addresses = slotAddresses(Math.max(keeper.kept, resource.spec.replicas), keeper, folder);
   checkPortRanges(addresses);
@@ -127,8 +133,9 @@ function settleResource(
   throw new LocalError(`${storeFilePath(folder)} is refused: ${problems}`);
 }
 
-/** Every file in the folder of a store, without data directories. */
+/** The files that a store makes in its folder, without data directories. */
 export function storeFiles(folder: string): string[] {
   const names = ["store.yaml", "run.json", earlierFile].map((name) => join(folder, name));
-  return [...names, statusFilePath(folder), keeperFilePath(folder), ...Object.values(tlsFiles(folder))];
+  const certificates = hasForeignAuthority(folder) ? [] : Object.values(tlsFiles(folder));
+  return [...names, statusFilePath(folder), keeperFilePath(folder), ...certificates];
 }
