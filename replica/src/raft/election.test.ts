@@ -241,3 +241,20 @@ test("a member waits longer after each term without a leader, up to a limit, unt
   expect(timeoutsUntilCampaign(), "after a leader has fallen silent").toBe(1);
   expect(afterVoteIn(9n)).toBe(1);
 });
+
+test.each([
+  { answering: "a voter", from: 2n, isLeader: true },
+  { answering: "a learner", from: 4n, isLeader: false },
+])(
+  "only voters keep a leader from stepping down (dissertation §6.2): $answering answers",
+  ({ from, isLeader }) => {
+    const electionTimeoutTicks = 10;
+    const solo = SoloMember.born([1n, 2n, 3n], [4n], { electionTimeoutTicks });
+    solo.lead([2n, 3n]);
+    for (let tick = 0; tick < 3 * electionTimeoutTicks; tick++) {
+      solo.acknowledge(from, 2n);
+      solo.node.tick();
+    }
+    expect(solo.node.status().role === "leader").toBe(isLeader);
+  },
+);

@@ -38,6 +38,18 @@ describe("membership change", () => {
     expect(solo.node.status()).toMatchObject({ commit: 3n, lastIndex: 4n, joint: false });
   });
 
+  test("a live learner does not make up for a dead voter in the new configuration (A9)", () => {
+    const electionTimeoutTicks = 10;
+    const solo = SoloMember.born([1n, 2n, 3n], [4n], { electionTimeoutTicks });
+    solo.lead([2n, 3n]);
+    for (let tick = 0; tick < 2 * electionTimeoutTicks; tick++) {
+      for (const from of [2n, 4n]) solo.acknowledge(from, 2n);
+      solo.node.tick();
+    }
+    const result = solo.node.proposeConfiguration(1n, target([1n, 3n], [4n]));
+    expect(result).toEqual({ ok: false, reason: "no-live-quorum", dead: [3n] });
+  });
+
   test("a repeated change is refused by its expected index", () => {
     const solo = SoloMember.born([1n, 2n, 3n]);
     solo.lead([2n, 3n]);

@@ -16,3 +16,12 @@ test("a learner ignores a request to campaign", () => {
   expect(solo.drain()).toEqual([]);
   expect(solo.node.status()).toMatchObject({ role: "follower", term: 1n });
 });
+
+test("the successor of a leader is a voter, also if a learner has a longer log", () => {
+  const solo = SoloMember.born([1n, 2n], [3n]);
+  solo.lead([2n]);
+  solo.node.propose(Buffer.from("x"));
+  solo.drain();
+  solo.acknowledge(3n, 3n);
+  expect(solo.node.bestSuccessor()).toBe(2n);
+});
