@@ -98,3 +98,51 @@ it("a leader that proclaims without naming its lease still ends with the lease",
   await etcd.election.proclaim({ leader: { ...leader!, lease: 0n }, value: bytes("new") });
   expect(await queueOf("election")).toMatchObject([{ lease }]);
 });
+
+it("a caller whose lease ended while it waited does not get the lock", async () => {
+  const holder = await etcd.lock.lock({ name: bytes("expired") });
+  const lease = await grant();
+  const { locked } = await wait("expired", lease);
+  await etcd.lease.leaseRevoke({ ID: lease });
+  await etcd.lock.unlock({ key: holder.key });
+  await expect(locked).rejects.toThrow("lease not found");
+});
+
+it("a leader that has resigned can neither proclaim nor resign for a later campaign with its lease", async () => {
+  const campaign = { name: bytes("resigned"), lease: await grant() };
+  const leader = (await etcd.election.campaign(campaign)).leader!;
+  await etcd.election.resign({ leader });
+  await etcd.election.campaign(campaign);
+  const before = await queueOf("resigned");
+  await expect(etcd.election.proclaim({ leader, value: bytes("late") })).rejects.toThrow("not leader");
+  await etcd.election.resign({ leader });
+  expect(await queueOf("resigned")).toEqual(before);
+});
+
+it("observers and candidates wait without polling if the leader's key is older than the last compaction", async () => {
+  const name = bytes("compacted");
+  const { leader } = await etcd.election.campaign({ name, value: bytes("old") });
+  await etcd.kv.put({ key: bytes("other") });
+  const { header } = await etcd.kv.put({ key: bytes("other") });
+  await etcd.kv.compact({ revision: header!.revision });
+
+  // A watch from a compacted revision ends at once. Failing the read ends a loop that would block the test.
+  const original = KvCalls.prototype.range;
+  let reads = 0;
+  const range = vi.spyOn(KvCalls.prototype, "range").mockImplementation(function (this: KvCalls, ...call) {
+    if (call[0].limit === 1n && ++reads > 2) throw new Error("the queue was read again without a change");
+    return original.apply(this, call);
+  });
+  onTestFinished(() => range.mockRestore());
+  const ending = new AbortController();
+  onTestFinished(() => ending.abort());
+
+  const observed = etcd.election.observe({ name }, { signal: ending.signal })[Symbol.asyncIterator]();
+  await observed.next();
+  const { cancel } = await wait("compacted", await grant());
+  onTestFinished(cancel);
+  await until(() => reads >= 2, "both have read the queue");
+  await etcd.election.proclaim({ leader: leader!, value: bytes("new") });
+  expect(Buffer.from((await observed.next()).value.kv.value).toString()).toBe("new");
+  expect(reads).toBe(2);
+});
