@@ -123,6 +123,13 @@ describe("a snapshot", () => {
     expect(records.at(-1)![0]).toBe(`${revision}_0`);
   });
 
+  it("has every lease if they are read in several steps", async () => {
+    for (const lease of [1n, 2n, 3n]) await store.write({ type: "lease-grant", lease, ttlMs: 60_000 });
+    const all = store.api.leases;
+    const leases = { ...all, get: (id: bigint) => all.get(id), list: (after: bigint) => all.list(after, 1) };
+    expect((await savedBuckets({ leases })).get("lease")).toHaveLength(3);
+  });
+
   it("has a short lease for keys whose lease ended while they were read", async () => {
     await store.write({ type: "lease-grant", lease: 7n, ttlMs: 60_000 }, put("a", "1", 7n));
     const leases = { ...store.api.leases, list: () => [] };
