@@ -1,3 +1,4 @@
+import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
@@ -16,9 +17,9 @@ const resource: ReplicatedStore = {
 };
 
 /** Returns a function that reconciles the certificates of a store at rest. */
-function restingStore(client: FakeKubeClient, of: ReplicatedStore) {
+function restingStore(client: FakeKubeClient, of: ReplicatedStore, memories = new StoreMemories(() => {})) {
   const store = storeFrom(of);
-  const memory = new StoreMemories(() => {}).of(store);
+  const memory = memories.of(store);
   const objects = { resource: of, pods: new Map() } as unknown as StoreObjects;
   return (minutes: number) =>
     secureStore(
@@ -65,4 +66,16 @@ it("clients of a store at rest get the authority of the user's own certificate w
   await secureAfter(0.5);
   const { data } = client.objects.get("ConfigMap shop/rstore-ca.demo.shop") as V1ConfigMap;
   expect(data?.["ca.crt"]).toBe(next);
+});
+
+it("an operator that runs for months calls the replicas with a renewed certificate", async () => {
+  const secured: ReplicatedStore = { ...resource, spec: { tls: { members: "Required" } } };
+  const memories = new StoreMemories(() => {});
+  const secureAfter = restingStore(new FakeKubeClient(), secured, memories);
+  const endAfter = async (days: number): Promise<number> => {
+    const { store } = await secureAfter(days * 24 * 60);
+    return Date.parse(new X509Certificate(memories.of(store).certificates!.administrator.cert).validTo);
+  };
+  const first = await endAfter(0);
+  expect(await endAfter(60)).toBeGreaterThan(first);
 });
