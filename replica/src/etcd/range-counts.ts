@@ -15,24 +15,26 @@ interface RangeCount {
  * start to the end of the range. Without the cache, reading a long range in pages would take quadratic time.
  *
  * Clients of etcd request each page from another member, so a member has seen only some of the earlier pages.
+ *
+ * Users share no counts. To use a count, a caller counts the keys before its own range, and needs the right to read them.
  */
 export class RangeCounts {
-  /** By revision and end of the range, the least recently used ones first. */
+  /** By revision, end of the range and user, the least recently used ones first. */
   readonly #counts = new Map<string, RangeCount[]>();
   #size = 0;
 
   /** Returns the known count that begins closest before the start of `range`, or at it. */
-  nearest(range: KeyRange, revision: bigint): RangeCount | undefined {
+  nearest(range: KeyRange, revision: bigint, user: string): RangeCount | undefined {
     let nearest: RangeCount | undefined;
-    for (const known of this.#counts.get(nameOf(range, revision)) ?? []) {
+    for (const known of this.#counts.get(nameOf(range, revision, user)) ?? []) {
       if (compareBytes(known.start, range.start) > 0) continue;
       if (nearest === undefined || compareBytes(known.start, nearest.start) > 0) nearest = known;
     }
     return nearest;
   }
 
-  set(range: KeyRange, revision: bigint, count: number): void {
-    const name = nameOf(range, revision);
+  set(range: KeyRange, revision: bigint, user: string, count: number): void {
+    const name = nameOf(range, revision, user);
     const others = (this.#counts.get(name) ?? []).filter(
       ({ start }) => compareBytes(start, range.start) !== 0,
     );
@@ -52,6 +54,6 @@ export class RangeCounts {
   }
 }
 
-function nameOf({ end }: KeyRange, revision: bigint): string {
-  return `${revision} ${end === undefined ? "" : Buffer.from(end).toString("base64")}`;
+function nameOf({ end }: KeyRange, revision: bigint, user: string): string {
+  return `${revision} ${end === undefined ? "" : Buffer.from(end).toString("base64")} ${user}`;
 }

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { GuardedReads } from "../guard/guarded-reads.ts";
 import { bytesFromText, compareBytes, keyAfter } from "../mvcc/bytes.ts";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
@@ -22,6 +23,16 @@ function filledStore(): Store {
   return store;
 }
 
+function readPage(state: StateReads, counts: RangeCounts, start: Uint8Array, revision: bigint) {
+  return new Answers(1_000_000).read({ deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
+    const reader: RangeReader = { state, counts, answer };
+    const sort = { by: "key", descending: false } as const;
+    const select = { minModRevision: 0n, maxModRevision: 0n, minCreateRevision: 0n, maxCreateRevision: 0n };
+    const range = { start, end: NO_BYTES, limit: PAGE, keysOnly: true, countOnly: false, sort, ...select };
+    return readRange(reader, { type: "range", revision, ...range });
+  });
+}
+
 it("reads each key once, and counts few twice, when a client requests each page from another member", async () => {
   const store = filledStore();
   const { revision } = store;
@@ -35,13 +46,7 @@ it("reads each key once, and counts few twice, when a client requests each page 
   };
   const members = Array.from({ length: MEMBERS }, () => new RangeCounts());
   const page = (counts: RangeCounts, start: Uint8Array) =>
-    new Answers(1_000_000).read({ deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
-      const reader: RangeReader = { state: { rangeStep } as unknown as StateReads, counts, answer };
-      const sort = { by: "key", descending: false } as const;
-      const select = { minModRevision: 0n, maxModRevision: 0n, minCreateRevision: 0n, maxCreateRevision: 0n };
-      const range = { start, end: NO_BYTES, limit: PAGE, keysOnly: true, countOnly: false, sort, ...select };
-      return readRange(reader, { type: "range", revision, ...range });
-    });
+    readPage({ rangeStep } as unknown as StateReads, counts, start, revision);
 
   let start: Uint8Array = NO_BYTES;
   for (let read = 0; read < KEYS; read += PAGE) {
@@ -56,4 +61,18 @@ it("reads each key once, and counts few twice, when a client requests each page 
   counted = 0;
   expect(await page(members[0]!, NO_BYTES)).toMatchObject({ count: KEYS });
   expect(counted).toBe(0);
+});
+
+it("needs no right to the keys of a wider range that another user has read", async () => {
+  const store = filledStore();
+  const counts = new RangeCounts();
+  const pageOf = (user: string, first: Uint8Array) => {
+    const refusal = (_caller: unknown, { start }: RangeQuery) =>
+      compareBytes(start, first) < 0 ? { reason: "permission-denied" } : undefined;
+    const replica = { rules: { isEnabled: true, refusal }, rangeStep: store.rangeStep.bind(store) };
+    const state = new GuardedReads(replica as never, { user, permissionsRevision: 1 });
+    return readPage(state, counts, first, store.revision);
+  };
+  expect(await pageOf("root", NO_BYTES)).toMatchObject({ count: KEYS });
+  expect(await pageOf("ann", bytesFromText("k0100"))).toMatchObject({ count: KEYS - 100 });
 });

@@ -66,7 +66,8 @@ class Reading {
   /** Returns the first keys and the total number. */
   async page(): Promise<RangeResult> {
     const { start, end, limit, revision, keysOnly, sort } = this.#range;
-    const { counts } = this.#reader;
+    const { counts, state } = this.#reader;
+    const user = state.user ?? "";
     const keyValues: KeyValue[] = [];
     const most = limit === 0 ? Number.POSITIVE_INFINITY : limit;
     let left: KeyRange | undefined = { start, end };
@@ -80,13 +81,13 @@ class Reading {
       if (left !== undefined) await this.#reader.answer.turn();
     }
     if (left === undefined) return { type: "range", keyValues, count: keyValues.length, more: false };
-    const known = counts.nearest({ start, end }, revision);
+    const known = counts.nearest({ start, end }, revision, user);
     const rest =
       known === undefined
         ? await this.count(left)
         : known.count - (await this.#countBetween(known.start, start)) - keyValues.length;
-    counts.set({ start, end }, revision, keyValues.length + rest);
-    if (!sort.descending) counts.set({ start: keyAfter(keyValues.at(-1)!.key), end }, revision, rest);
+    counts.set({ start, end }, revision, user, keyValues.length + rest);
+    if (!sort.descending) counts.set({ start: keyAfter(keyValues.at(-1)!.key), end }, revision, user, rest);
     return { type: "range", keyValues, count: keyValues.length + rest, more: rest > 0 };
   }
 

@@ -57,6 +57,10 @@ export class GuardedReads implements StateReads {
     this.#noted = noted;
   }
 
+  get user(): string | undefined {
+    return this.#caller?.user;
+  }
+
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {
     if (this.#isGuarded) this.#check({ type: "read", start: key, end: undefined });
     return this.#replica.get(key, revision);

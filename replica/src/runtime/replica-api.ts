@@ -269,6 +269,8 @@ export interface HistoryCursor {
  * continue at their revision.
  */
 export interface StateReads {
+  /** The user whose rights limit the reads. Undefined without access control. */
+  readonly user?: string | undefined;
   /** Synchronous. An undefined `revision` stands for the newest. Throws ReplicaError compacted or future-revision. */
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined;
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer>;
