@@ -4,6 +4,7 @@ import { bytesFromJson, type Encoding, encodings } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 
 const keyFields = ["key", "rangeEnd", "prefix"] as const;
+const encodingFields = ["keyEncoding", "encoding"] as const;
 const numberFields = ["modRevision", "createRevision", "version"] as const;
 const relations = ["=", "!=", ">", "<"] as const;
 
@@ -42,7 +43,7 @@ function compareFrom(fields: Fields): Compare {
   if (wanted.length !== 1) {
     throw fields.wrong("", "must have one of value, exists, modRevision, createRevision, version and lease");
   }
-  fields.allow([...keyFields, "toEnd", "is", ...wanted]);
+  fields.allow([...keyFields, "toEnd", "is", ...wanted, ...encodingFields]);
   const is = fields.oneOf("is", relations);
   return { ...converted(fields), ...(is !== undefined && { is }) } as unknown as Compare;
 }
@@ -51,8 +52,12 @@ function operationFrom(fields: Fields): TxnOperation {
   const type = fields.oneOf("type", Object.keys(operationFields));
   if (type === undefined)
     throw fields.wrong("type", `must be one of ${Object.keys(operationFields).join(", ")}`);
-  fields.allow(["type", ...operationFields[type]!]);
+  fields.allow(["type", ...operationFields[type]!, ...encodingFields]);
   if (type === "txn") return { type, ...txnFrom(fields.without("type")) };
+  // In a delete, `prefix` is a flag. Elsewhere it holds the bytes of the prefix.
+  if (type === "delete" && fields.has("prefix")) {
+    return { type, ...converted(fields.without("prefix")), prefix: fields.flag("prefix") } as TxnOperation;
+  }
   return { type, ...converted(fields) } as unknown as TxnOperation;
 }
 
@@ -100,7 +105,7 @@ class Fields {
 
   allow(names: readonly string[]): void {
     for (const name of Object.keys(this.#object)) {
-      if (!this.has(name) || names.includes(name) || name === "keyEncoding" || name === "encoding") continue;
+      if (!this.has(name) || names.includes(name)) continue;
       throw this.wrong(name, `is unknown here; the fields are ${names.join(", ")}`);
     }
   }

@@ -52,6 +52,8 @@ describe("a request", () => {
     ["get a b --count-only", { type: "range", key: bytes("a"), rangeEnd: bytes("b"), countOnly: true }],
     ["get a --from-key", { type: "range", key: bytes("a") }],
     ["del a", { type: "delete", key: bytes("a") }],
+    ["del a --prefix=False --from-key=0", { type: "delete", key: bytes("a") }],
+    ["del a --prefix=True", { type: "delete", key: bytes("a"), prefix: true }],
     ["delete a b --previous", { type: "delete", key: bytes("a"), rangeEnd: bytes("b"), previous: true }],
     ['del "\\x00" --from-key', { type: "delete", key: bytes("\0"), toEnd: true }],
   ])("%s is read as etcdctl reads it", (line, operation) => {
@@ -66,6 +68,8 @@ describe("a request", () => {
     ["get a b --prefix", "must be: get KEY"],
     ['del "" --prefix', "the key is empty"],
     ['del "" --from-key', "the key is empty"],
+    ["del a --prefix=", "--prefix must be true or false"],
+    ["del a --prefix=no", "--prefix must be true or false"],
     ["get a --limit", "--limit needs a value"],
     ["get a --limit x", "must be a whole number"],
     ['put "a"b c', "a space is missing"],
@@ -117,6 +121,11 @@ describe("a transaction in JSON", () => {
     });
   });
 
+  test("deletes a prefix as the client library does", () => {
+    const { success } = parseJsonTxn('{"success":[{"type":"delete","key":"a/","prefix":true}]}');
+    expect(success).toEqual([{ type: "delete", key: bytes("a/"), prefix: true }]);
+  });
+
   test.each([
     ["{", "the transaction is not JSON"],
     ['{"then":[]}', "the transaction: then is unknown here; the fields are compares, success, failure"],
@@ -124,6 +133,7 @@ describe("a transaction in JSON", () => {
     ['{"success":[{"type":"get","key":5}]}', "success[0]: key must be a string in utf8"],
     ['{"success":[{"type":"pet"}]}', "success[0]: type must be one of put, get"],
     ['{"success":[{"type":"txn","failure":[{"key":"a"}]}]}', "success[0].failure[0]: type must be one of"],
+    ['{"encoding":"base64"}', "the transaction: encoding is unknown here"],
     ['{"success":{}}', "the transaction: success must be a list"],
   ])("%s is refused with its place", (text, problem) => {
     expect(() => parseJsonTxn(text)).toThrow(problem);

@@ -87,6 +87,13 @@ function numberFrom(text: string): bigint {
   return BigInt(text);
 }
 
+/** Accepts the same spellings as etcdctl. */
+function booleanFrom(option: string, text: string): boolean {
+  if (/^(1|t|T|true|True|TRUE)$/.test(text)) return true;
+  if (/^(0|f|F|false|False|FALSE)$/.test(text)) return false;
+  throw new SyntaxProblem(`${option} must be true or false, not "${text}"`);
+}
+
 function leaseFrom(text: string): bigint {
   const id = idFromText(text);
   if (id === undefined)
@@ -175,7 +182,7 @@ function parseRequest(verb: Verb, words: readonly Word[]): Request {
       const value = given ?? words[++at]?.text;
       if (value === undefined) throw new SyntaxProblem(`${name} needs a value`);
       values.set(option, value);
-    } else if (given !== "false") flags.add(option);
+    } else if (given === undefined || booleanFrom(name, given)) flags.add(option);
   }
   return { operands, flags, values };
 }

@@ -1,6 +1,14 @@
 import { expect, test } from "vitest";
+import { runCli } from "../../testing/cli-run.ts";
+import { closedUrl } from "../../testing/client-harness.ts";
 import type { Txn, TxnRun } from "../../types.ts";
 import { isCutShort } from "./txn.ts";
+
+test("an interactive transaction with an invalid comparison is not sent", async () => {
+  const stdin = 'mod("owner") = ""\n\nput owner me\n\n\n';
+  const argv = ["--endpoints", await closedUrl(), "--timeout", "100ms", "txn", "-i"];
+  expect(await runCli(argv, { stdin })).toMatchObject({ code: 2, stderr: expect.stringContaining("line 1") });
+});
 
 test.each([
   ["a range without a limit that has more", undefined, true, true],

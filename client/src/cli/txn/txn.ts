@@ -63,8 +63,8 @@ async function readTxn(context: CommandContext, isInteractive: boolean): Promise
       lines.add(text);
     } catch (error) {
       if (!(error instanceof SyntaxProblem)) throw error;
-      if (!isInteractive) throw lineError(inputName, number, `${text.trim()}\n  ${error.message}`);
-      context.progress(`${error.message}; the line was ignored, type it again`);
+      // Also on a terminal: if the line were skipped, the rest of a pasted transaction would run without it.
+      throw lineError(inputName, number, `${text.trim()}\n  ${error.message}`);
     }
     if (lines.section !== section) prompt();
     if (isInteractive && lines.section === undefined) break;
