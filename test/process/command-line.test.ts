@@ -125,6 +125,15 @@ describe("the command line with real replicas", () => {
     expect(watch.stderr.match(/sh ended with code 4: put of e/g)).toHaveLength(3);
   });
 
+  it("watch starts no command after a signal, although it has received more changes", async () => {
+    await rstore(["txn"], "\nput s/1 600\nput s/2 0\n");
+    const script = 'read seconds; echo "$RSTORE_EVENT_KEY"; exec sleep "$seconds"';
+    const watch = start(["watch", "s/", "--prefix", "--current", "--exec", "--", "sh", "-c", script]);
+    await watch.prints("s/1");
+    watch.child.kill("SIGTERM");
+    expect([await watch.code, watch.stdout]).toEqual([0, "s/1\n"]);
+  });
+
   it("lock runs one command at a time, with an increasing token, and returns its exit code", async () => {
     const script = 'echo "$RSTORE_LOCK_TOKEN"; read line; exit 9';
     const first = start([

@@ -45,6 +45,8 @@ export async function watch(context: CommandContext, options: WatchCommandOption
             await sink.write(`${eventText(event, context)}\n`);
             continue;
           }
+          // An aborted watch still returns the changes that it has received.
+          if (ending.signal.aborted) break;
           child = new ChildCommand(context.io, command, {
             env: eventEnvironment(event, context),
             input: context.options.output === "json" ? `${eventText(event, context)}\n` : event.value,
