@@ -574,6 +574,17 @@ describe("--until-revision", () => {
     expect(await contents()).toEqual({ a: "1" });
   });
 
+  test("copies no later change after a signal", async () => {
+    from.put("a", "1");
+    from.delete("a");
+    let reads = 0;
+    from.onRange = ({ revision }) => {
+      if (revision > 0n && ++reads === 1) process.emit("SIGINT", "SIGINT");
+    };
+    expect(await run("--until-revision", "2")).toMatchObject({ code: 0 });
+    expect(await contents()).toEqual({ a: "1" });
+  });
+
   test("of a compacted revision is refused", async () => {
     from.put("a", "1");
     from.put("a", "2");

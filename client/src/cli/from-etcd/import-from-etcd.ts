@@ -328,10 +328,12 @@ class EtcdImport {
     const release = takeSignals(
       (signal) => {
         release();
-        this.#isSignalled = true;
         context.progress(`${signal}: copying the last changes, then comparing both sides`);
         range.revision().then(
           (revision) => {
+            // Changes after --until-revision are unwanted, such as a deletion by mistake.
+            if (this.#until !== undefined && this.#until < revision) return;
+            this.#isSignalled = true;
             this.#until = revision;
           },
           (error: unknown) => {
