@@ -103,3 +103,16 @@ describe("claims that are older than the store", () => {
     expect(findTroubles(store(wanted), seen({ classes: ["slow"] }), alone)).toEqual([]);
   });
 });
+
+it.each([
+  ["8200M", []],
+  ["9G", ["OtherVolumeSize"]],
+])("compares a size of 8.2G with %s in the StatefulSet by value", (storage, reasons) => {
+  const sized = storeFrom({ metadata: { name: "demo" }, spec: { storage: { size: "8.2G" } } } as never);
+  const statefulSet = {
+    metadata: { annotations: { "rstore.dev/volume-size": "8.2G" } },
+    spec: { volumeClaimTemplates: [{ spec: { resources: { requests: { storage } } } }] },
+  };
+  const found = findTroubles(sized, { ...seen({}), statefulSet } as never, alone);
+  expect(found.map(({ reason }) => reason)).toEqual(reasons);
+});

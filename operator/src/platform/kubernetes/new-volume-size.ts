@@ -27,7 +27,8 @@ export function findOtherSize(store: Store, statefulSet: V1StatefulSet | undefin
   if (statefulSet === undefined || isMadeForOtherSize(store, statefulSet)) return [];
   const { size } = store.spec.storage;
   const made = sizeOfTemplate(statefulSet);
-  if (made === undefined || bytesOf(made) === bytesOf(size)) return [];
+  // The API server writes 8.2G as 8200M. In floating point, the first is one byte less.
+  if (made === undefined || Math.abs(bytesOf(made) - bytesOf(size)) <= 1) return [];
   const message = `new volumes get ${made}, not ${size} as in spec.storage.size: an admission webhook seems to change the volumeClaimTemplates of StatefulSet ${statefulSet.metadata?.name}`;
   return [{ level: "notice", reason: "OtherVolumeSize", message }];
 }
