@@ -226,7 +226,8 @@ const degraded = {
   ImageWithoutTls: {
     meaning:
       "The image of the named pods has no TLS. Their ports serve plain connections, whatever `spec.tls` asks for.",
-    action: "Set `spec.version` or `spec.image` to a version that has it.",
+    action:
+      "Set `spec.version` or `spec.image` to a version that has it. Every image with a tag `0.1.x` counts as one without TLS, so give your own image another tag.",
   },
   BackupLate: {
     meaning:

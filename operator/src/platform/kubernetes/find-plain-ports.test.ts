@@ -21,3 +21,16 @@ it.each([
   const found = findPlainPorts(store, { pods: new Map([[0, pod]]) }, new Map([[0, { status }]]));
   expect(found.map(({ reason }) => reason)).toEqual(reasons);
 });
+
+it.each([
+  ["example.org/store:0.1.3", "Required", ["ImageWithoutTls"]],
+  ["example.org/store:0.1.3", "Disabled", []],
+  ["example.org/store:1.0.3", "Required", []],
+] as const)("reports TLS that is left out for the tag of %s, with clients: %s", (image, clients, reasons) => {
+  const tls = { members: "Disabled", clients };
+  const store = storeFrom({ metadata: { name: "demo" }, spec: { image, tls } } as never);
+  const pod = { metadata: { name: "demo-0" }, spec: { containers: [{ name: "replica", image }] } };
+  const status = { clusterVersionSupported: 3 };
+  const found = findPlainPorts(store, { pods: new Map([[0, pod]]) }, new Map([[0, { status }]]));
+  expect(found.map(({ reason }) => reason)).toEqual(reasons);
+});

@@ -2,7 +2,8 @@ import type { ObservedReplica } from "../../member/observe-members.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
 import type { Store } from "./store.ts";
-import { tlsModeOf } from "./tls-mode.ts";
+import { isBeforeTls, tlsModeOf } from "./tls-mode.ts";
+import { containerOf } from "./waiting-detail.ts";
 
 /** Every image with TLS supports this cluster version. */
 const clusterVersionWithTls = 3;
@@ -31,6 +32,12 @@ export function findPlainPorts(
     .map(({ metadata }) => metadata?.name ?? "");
   if (names.length > 0) {
     const message = `the image of ${names.sort().join(", ")} is too old for spec.tls, and serves plain connections: choose a newer version`;
+    return [{ level: "trouble", reason: "ImageWithoutTls", message }];
+  }
+  // A newer image with its own numbering gets no settings for TLS either.
+  const image = [...pods.values()].flatMap((pod) => containerOf(pod)?.image ?? []).find(isBeforeTls);
+  if (isAsked && image !== undefined) {
+    const message = `spec.tls and spec.access are not applied, because the tag of ${image} names a version without TLS: choose a newer version, or give your own image a tag other than 0.1.x`;
     return [{ level: "trouble", reason: "ImageWithoutTls", message }];
   }
   if (old.length > 0 || memberTls !== "off" || members !== undefined) return [];
