@@ -100,8 +100,7 @@ export async function issueCertificate(
     new AuthorityKeyIdentifierExtension(await keyIdOf(issuer)),
   ];
   if (hosts.length > 0) {
-    const names = hosts.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value }) as const);
-    extensions.push(new SubjectAlternativeNameExtension(names));
+    extensions.push(new SubjectAlternativeNameExtension(hosts.map(alternativeName)));
   }
   const certificate = await X509CertificateGenerator.create({
     ...fields(validity),
@@ -176,4 +175,11 @@ async function issued(certificate: X509Certificate, key: PrivateKey): Promise<Is
 
 function pemOf(certificate: X509Certificate): string {
   return `${certificate.toString("pem")}\n`;
+}
+
+function alternativeName(host: string): { type: "dns" | "ip"; value: string } {
+  const family = isIP(host);
+  if (family !== 6) return { type: family === 0 ? "dns" : "ip", value: host };
+  // The library misreads an IPv6 address that ends with an IPv4 address. A URL has it in hexadecimal, and takes no zone.
+  return { type: "ip", value: new URL(`http://[${host.split("%")[0]}]`).hostname.slice(1, -1) };
 }
