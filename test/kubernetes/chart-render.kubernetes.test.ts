@@ -80,7 +80,7 @@ describe("the rendered chart", () => {
       imagePullSecrets: [{ name: "registry" }],
       nodeSelector: { "kubernetes.io/os": "linux" },
       tolerations: [{ key: "dedicated", operator: "Exists" }],
-      resources: { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "1Gi" } },
+      resources: { requests: { cpu: "100m", memory: "262144Ki" }, limits: { memory: "1Gi" } },
     };
     const { spec } = named(await render("one", values), "Pod", "rstore-test");
     const { resources, ...ofThePod } = values;
