@@ -48,10 +48,14 @@ it("a byte-order mark does not belong to a new password", async () => {
   expect(await readPassword(io, "password")).toBe("p\u00e4ss");
 });
 
-it("the backspace key removes both halves of a surrogate pair", async () => {
-  const stdin = Object.assign(Readable.from(["a😀\x7fb\r"]), { isTTY: true, setRawMode: () => {} });
+it.each([
+  ["the backspace key removes both halves of a surrogate pair", "a😀\x7fb\r", "ab"],
+  ["Ctrl-U removes all that was typed", "x y\x15ab\r", "ab"],
+  ["Ctrl-W removes the last word", "a xy \x17b\r", "a b"],
+])("%s", async (_name, typed, password) => {
+  const stdin = Object.assign(Readable.from([typed]), { isTTY: true, setRawMode: () => {} });
   const io = { stdin, stdout: new PassThrough(), stderr: new PassThrough(), env: {}, cwd: "/" };
-  expect(await readPassword(io, "password")).toBe("ab");
+  expect(await readPassword(io, "password")).toBe(password);
 });
 
 it("a password may be typed for longer than the deadline of the command", async () => {

@@ -9,6 +9,10 @@ interface Terminal {
 const enter = new Set(["\r", "\n", "\u0004"]);
 const interrupt = "\u0003";
 const erase = new Set(["\u007f", "\b"]);
+/** Ctrl-U. */
+const eraseLine = "\u0015";
+/** Ctrl-W. */
+const eraseWord = "\u0017";
 
 /** Asks for a password in a terminal without showing it. Otherwise reads the first line of standard input. */
 export async function readPassword(io: CliIo, what: string): Promise<string> {
@@ -25,7 +29,7 @@ export async function readPassword(io: CliIo, what: string): Promise<string> {
       for (const character of String(chunk)) {
         if (character === interrupt) throw new CliError(exitCodes.error, "interrupted");
         if (enter.has(character)) return password;
-        password = erase.has(character) ? [...password].slice(0, -1).join("") : password + character;
+        password = applyKey(password, character);
       }
     }
     return password;
@@ -34,6 +38,13 @@ export async function readPassword(io: CliIo, what: string): Promise<string> {
     stdin.pause();
     stderr.write("\n");
   }
+}
+
+/** A terminal in raw mode does not edit the line. */
+function applyKey(typed: string, character: string): string {
+  if (character === eraseLine) return "";
+  if (character === eraseWord) return typed.trimEnd().replace(/\S+$/, "");
+  return erase.has(character) ? [...typed].slice(0, -1).join("") : typed + character;
 }
 
 async function firstLine({ stdin }: CliIo): Promise<string> {
