@@ -7,6 +7,7 @@ import type { KeyScope } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, rangeRequest } from "./operations.ts";
+import { canceled } from "./pause.ts";
 import { resume, type StreamAttempt, type StreamOptions } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import type { KeyValue, ScanOptions } from "./types.ts";
@@ -64,6 +65,7 @@ export function scanRange(
       onRead?.(response.revision);
       range.revision = response.revision;
       for (const wire of response.keyValues) {
+        if (stream.signal?.aborted === true) throw canceled(stream.signal);
         yield keyValueFrom(wire, cut);
         if (range.reverse) range.rangeEnd = wire.key;
         else range.key = keyAfter(wire.key);

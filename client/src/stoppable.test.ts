@@ -66,3 +66,54 @@ test("a loop fails if an iterator that was never read has ended its watch", asyn
   await watch.changes().return();
   expect((await failure(watch.changes().next())).message).toContain("create another watch");
 });
+
+describe("a loop that has received more than it has taken", () => {
+  const keyValues = [5n, 6n].map((modRevision) => ({
+    key: Buffer.from(`${modRevision}`),
+    modRevision,
+    version: 1n,
+  }));
+
+  async function busyClient(): Promise<Client> {
+    const fake = await replica({
+      kv: {
+        rangeStream: async function* () {
+          yield { revision: 6n, keyValues };
+        },
+      },
+      watch: async function* (_request, { signal }) {
+        const events = keyValues.map((keyValue) => ({ keyValue }));
+        yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+        yield { response: { case: "events", value: { id: 1, revision: 6n, events } } };
+        await once(signal, "abort");
+      },
+    });
+    return clientOf([fake]);
+  }
+
+  test("gets no key of a scan after an abort", async () => {
+    const ending = new AbortController();
+    const keys = (await busyClient()).scan({ signal: ending.signal });
+    await keys.next();
+    ending.abort();
+    expect(await failure(keys.next())).toMatchObject({ reason: "canceled" });
+  });
+
+  test("gets no event after an abort, and the watch's revision stays before the dropped events", async () => {
+    const ending = new AbortController();
+    const watch = (await busyClient()).watch({ prefix: "" }, { signal: ending.signal });
+    const events = watch[Symbol.asyncIterator]();
+    await events.next();
+    ending.abort();
+    expect(await failure(events.next())).toMatchObject({ reason: "canceled" });
+    expect(watch.revision).toBe(5n);
+  });
+
+  test("ends without an error when the watch is disposed of", async () => {
+    const watch = (await busyClient()).watch({ prefix: "" });
+    const events = watch[Symbol.asyncIterator]();
+    await events.next();
+    watch[Symbol.dispose]();
+    expect(await events.next()).toEqual({ done: true, value: undefined });
+  });
+});

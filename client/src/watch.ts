@@ -19,6 +19,7 @@ import type { KeyScope, WireTarget } from "./key-scope.ts";
 import { checkNames } from "./known-names.ts";
 import { streamMessages } from "./message-stream.ts";
 import { keyValueFrom, maybeKeyValue } from "./operations.ts";
+import { canceled } from "./pause.ts";
 import { resume, type StreamAttempt, type StreamOptions } from "./resume.ts";
 import { SameCluster } from "./same-cluster.ts";
 import { scanRange } from "./scan.ts";
@@ -136,6 +137,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
         if (next === undefined) this.#revision = end;
         else this.#revision = isState ? 0n : next.revision - 1n;
         yield event;
+        this.#throwIfEnded();
       }
     }
   }
@@ -147,6 +149,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     try {
       let group = await (this.#first ?? changes.next());
       while (group.done !== true) {
+        this.#throwIfEnded();
         const { revision, isState, partial } = group.value;
         if (!partial) this.#revision = revision;
         else if (!isState) this.#revision = revision - 1n;
@@ -156,6 +159,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
     } finally {
       await changes.return();
     }
+  }
+
+  /** The stream notices an abort only at its next read, and one message can have thousands of events. */
+  #throwIfEnded(): void {
+    const { signal } = this.#options;
+    if (signal?.aborted === true) throw canceled(signal);
+    if (this.#stopping.signal.aborted) throw canceled(this.#stopping.signal);
   }
 
   async *#run(): Groups {

@@ -40,13 +40,14 @@ export async function watch(context: CommandContext, options: WatchCommandOption
           ...given,
           ...(from !== undefined && { startRevision: from }),
         });
-        for await (const event of events) {
-          if (command === undefined) {
-            await sink.write(`${eventText(event, context)}\n`);
-            continue;
+        if (command === undefined) {
+          // In groups, so that a signal does not cut off a transaction that has arrived in one group.
+          for await (const group of events.changes()) {
+            for (const event of group.events) await sink.write(`${eventText(event, context)}\n`);
           }
-          // An aborted watch still returns the changes that it has received.
-          if (ending.signal.aborted) break;
+          return;
+        }
+        for await (const event of events) {
           child = new ChildCommand(context.io, command, {
             env: eventEnvironment(event, context),
             input: context.options.output === "json" ? `${eventText(event, context)}\n` : event.value,
