@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +9,8 @@ import { anyPut, openLoneMember, soon } from "@rstore/replica/internal/runtime/l
 import { openDataDirectory } from "@rstore/replica/internal/storage/open-data-directory";
 import { expect, test } from "vitest";
 import { scratchDirectory } from "../cluster/reaper.ts";
-import { rstore, rstoreJson } from "./commands.ts";
+import { cleanEnvironment } from "../cluster/replica-process.ts";
+import { program, rstore, rstoreJson } from "./commands.ts";
 import { storedIn } from "./store-contents.ts";
 
 /** The data directory of a voter with one key. `others` are the ids of the other voters. */
@@ -52,6 +54,18 @@ test("a disk is recovered in place once, however often the command runs, as befo
   expect(await storedIn(folder)).toEqual(recovered);
   rmSync(folder, { recursive: true });
   expect(await rstoreJson(undefined, [...inPlace, plan], env)).toEqual({ recovered: false });
+});
+
+test("a recovery in place that runs out of room leaves no unfinished copy on the disk", async () => {
+  const folder = join(scratchDirectory("recover"), "data");
+  await survivorAt(folder);
+  const { plan } = await rstoreJson<{ plan: string }>(undefined, ["recover", folder]);
+  const inPlace = ["recover", folder, "--in-place", "--confirm", plan];
+  const limited = ["-c", 'ulimit -f 256; exec "$@"', "sh", process.execPath, program, ...inPlace];
+  const { status, stderr } = spawnSync("sh", limited, { encoding: "utf8", env: cleanEnvironment() });
+  expect(existsSync(`${folder}.recovering`), stderr).toBe(false);
+  expect([status, stderr]).toEqual([1, expect.stringContaining("The unfinished copy was removed")]);
+  expect(await rstoreJson(undefined, inPlace)).toMatchObject({ keys: 1 });
 });
 
 test("a directory behind a symbolic link is recovered on its own disk, also after an interruption", async () => {

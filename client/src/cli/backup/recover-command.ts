@@ -97,7 +97,13 @@ export async function recoverCluster(
     ...(flags.inPlace === true && { replaces: memberId }),
   };
   await tool.write(Buffer.from(JSON.stringify(request)));
-  const result = await tool.end<RestoreResult>();
+  const result = await tool.end<RestoreResult>().catch(async (cause: Error) => {
+    // If the removal fails, too, the first error is the one to report.
+    const isRemoved = await removeUnfinishedCopy(context, from, flags).catch(() => false);
+    if (!isRemoved) throw cause;
+    const message = `${cause.message}. The unfinished copy was removed, and the old data is unchanged`;
+    throw new CliError(exitCodes.error, message, { cause });
+  });
   const [kept, made] =
     flags.inPlace === true
       ? [`the old data is in ${join(from, REMOVED_PREFIX + memberId)}`, from]
@@ -109,6 +115,20 @@ export async function recoverCluster(
       OTHERS_ADVICE,
     ].join("\n"),
   );
+}
+
+/**
+ * Returns whether a failed recovery in place had left a copy, which may fill the disk of the only data. A copy that
+ * contains the old directory stays.
+ */
+async function removeUnfinishedCopy(
+  context: CommandContext,
+  folder: string,
+  flags: RecoverFlags,
+): Promise<boolean> {
+  if (flags.inPlace !== true || !existsSync(besides(folder))) return false;
+  if ((await interruptedAmong([folder])) !== undefined) return false;
+  return !(await isReplaced(context, [folder], flags));
 }
 
 async function interruptionError(io: CliIo, { folder, aside }: InterruptedRecovery): Promise<CliError> {
@@ -160,7 +180,10 @@ async function namesIn(folder: string): Promise<readonly string[]> {
   }
 }
 
-/** Whether the confirmed plan was carried out in place before. Finishes one that was interrupted at its end. */
+/**
+ * Whether the confirmed plan was carried out in place before. Finishes one that was interrupted at its end, and removes
+ * the copy of one that was interrupted earlier.
+ */
 async function isReplaced(
   { io }: CommandContext,
   folders: readonly string[],
