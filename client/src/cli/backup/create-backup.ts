@@ -21,6 +21,8 @@ export interface CreateOptions extends WriterOptions {
   readonly signal: AbortSignal;
   /** Called after each part with the bytes that were written. */
   readonly progress?: (bytes: number) => void;
+  /** Called when a member begins to answer, with a note if its state may be stale. By default `say` gets the note. */
+  readonly answered?: (note: string | undefined) => void;
   /** Called with what the user should know. */
   readonly say: (line: string) => void;
 }
@@ -79,13 +81,26 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
   const onBreak = (url: string, why: string, waitMs: number): void =>
     options.say(`the backup from ${url} broke off: ${why}. Trying again for up to ${waitMs / 1000} s`);
   try {
-    yield* readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
+    const parts = readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
+    for await (const part of parts) {
+      if (part.case === "begin") reportAnswer(part.value, options);
+      yield part;
+    }
   } catch (error) {
     if (signal.aborted) throw new BackupError("the backup was interrupted", { cause: error });
     if (!serializable || !(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
     const message = `the answering member is behind the last backup, which has revision ${request.afterRevision}: if a majority is up, leave out --serializable`;
     throw new RstoreError(error.reason, message, { cause: error });
   }
+}
+
+function reportAnswer(
+  { header, revision }: BackupBegin,
+  { serializable, answered, say }: CreateOptions,
+): void {
+  const note = serializable && header?.leaderId === 0n ? staleNote(header.memberId, revision) : undefined;
+  if (answered !== undefined) answered(note);
+  else if (note !== undefined) say(note);
 }
 
 /** Undefined if the parts end before the last one. Nothing is left in the target then. */
@@ -100,9 +115,6 @@ export async function writeBackup(
       switch (part.case) {
         case "begin":
           if (backup !== undefined) options.say("the backup starts again from the beginning");
-          if (options.serializable && part.value.header?.leaderId === 0n) {
-            options.say(staleNote(part.value.header.memberId, part.value.revision));
-          }
           await backup?.sink.abort();
           backup = await openBackup(target, part.value, options);
           break;

@@ -21,6 +21,7 @@ class Source {
   /** Leases that exist only while a full copy is read. */
   leasesInCopies: typeof this.leases = [];
   reads = 0;
+  leaderId = 1n;
   /** How far the clock of the answering member is ahead. */
   aheadMs = 0;
   /** Full copies wait for this. */
@@ -32,8 +33,8 @@ class Source {
   async *readBackup({ afterRevision }: ReadBackupRequest) {
     const message = (part: Parameters<typeof create<typeof ReadBackupResponseSchema>>[1]) =>
       create(ReadBackupResponseSchema, part);
-    const { revision } = this;
-    const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: BigInt(revision) };
+    const { revision, leaderId } = this;
+    const begin = { header: { clusterId: 0xc1n, leaderId }, afterRevision, revision: BigInt(revision) };
     yield message({
       part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now() + this.aheadMs) } },
     });
@@ -130,6 +131,7 @@ async function follow(
     key = undefined as Uint8Array | undefined,
     everyMs = 1,
     stallMs = 3_600_000,
+    serializable = false,
   } = {},
 ) {
   const client = clientOf([await replica({ readBackup: (request) => source.readBackup(request) })]);
@@ -144,7 +146,7 @@ async function follow(
     keepMs,
     key,
     compression: "none",
-    serializable: false,
+    serializable,
     timeoutMs: 10_000,
     signal: ending.signal,
     created: async () => {},
@@ -160,6 +162,21 @@ async function follow(
   });
   return { target, said, state };
 }
+
+it("answers of a member without a leader are a problem, and don't count as newer backups", async () => {
+  const source = new Source();
+  const { state, said } = await follow(source, 3_600_000, Date.now(), { serializable: true });
+  await eventually(() => expect(state.report.revision).toBe(10));
+  source.leaderId = 0n;
+  await eventually(() => expect(state.report.problem).toContain("has no leader"));
+  const [{ report }, { reads }] = [state, source];
+  await eventually(() => expect(source.reads).toBeGreaterThan(reads + 5));
+  expect(state.report).toEqual(report);
+  expect(said).toEqual([report.problem]);
+  source.leaderId = 1n;
+  source.revision = 11;
+  await eventually(() => expect(state.report).toMatchObject({ revision: 11, problem: undefined }));
+});
 
 it("increments continue while a full copy is written", async () => {
   const source = new Source();

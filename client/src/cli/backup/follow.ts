@@ -78,6 +78,10 @@ export class Follower {
     target.onSent = () => this.#stall.progressed();
     this.#options = {
       ...options,
+      answered: (staleNote) => {
+        state.staleProblem = staleNote;
+        if (staleNote !== undefined) this.#sayRarely(staleNote);
+      },
       progress: (bytes) => {
         this.#stall.progressed();
         progress?.(bytes);
