@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { nameSystemErrors, systemCodeOf } from "./system-errors.ts";
 
-// As Node.js 20 to 26 report them.
+// Node.js has no name for EDQUOT. A synchronous write gives the second form, and other calls give the first.
 test.each([
   ["Unknown system error -122", "Unknown system error -122: Unknown system error -122, write"],
   ["UNKNOWN", "UNKNOWN: unknown error, write"],

@@ -65,7 +65,7 @@ describe("a commit that fails ends the process", () => {
     expect(fatal.map((error) => error.reason)).toEqual([reason]);
   });
 
-  it("and names a quota as a possible cause of LMDB's EIO", async () => {
+  it("with advice about quotas if LMDB reports EIO", async () => {
     let failing = false;
     const { log } = await open(withBatches(() => (failing ? 5 : undefined)));
     failing = true;

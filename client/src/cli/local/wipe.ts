@@ -17,7 +17,7 @@ import type { CliIo } from "../context.ts";
 export function wipe(data: string, io: CliIo): string {
   const folder = storeFolder(io.cwd, data);
   const files = storeFiles(folder);
-  // An earlier version numbered the folders from 1.
+  // Slots are 0 to 8. An earlier version named the data directories replica-1 to replica-9.
   const disks = Array.from({ length: 10 }, (_, slot) => join(folder, `replica-${slot}`));
   // Files such as store.yaml and tls/ca.key are common in other folders, too.
   const wasStarted = [lockFilePath(folder), ...disks].some((path) => existsSync(path));
