@@ -83,7 +83,10 @@ export class DiskSpace {
   #report: DiskReport;
   #byDisk: DiskState = "ok";
   #checking: Promise<DiskReport> | undefined;
-  /** No further attempt follows, because each one uses up the quota for a moment, and a commit may then fail. */
+  /**
+   * Set when a quota has refused the reserve file. The file is not written again, because each attempt would use up the
+   * quota for a moment, and a commit at that moment would fail.
+   */
   #isReserveOverQuota = false;
 
   constructor(options: DiskSpaceOptions) {

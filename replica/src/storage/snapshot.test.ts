@@ -426,7 +426,7 @@ describe("receiving and installing", () => {
     expect(digest(follower.store)).toBe(digest(leader.store));
   });
 
-  it("ends as on a full disk if a quota refuses the move of the received file", async () => {
+  it("fails with code 76 if renaming the received file exceeds a quota", async () => {
     await transfer(leader, follower, await leader.snapshots.create());
     const received = await follower.incoming.finish();
     using _rename = vi.spyOn(systemMachine.files, "rename").mockRejectedValueOnce(quotaError());

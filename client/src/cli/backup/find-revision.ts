@@ -9,7 +9,7 @@ import { withAdvice } from "./with-advice.ts";
 /** Before a change, the store notes its revision if its last note is older than this. */
 const SAMPLE_EVERY_MS = 10_000;
 
-/** A note has the time of a proposal. A commit that takes this long is not taken for a wrong clock. */
+/** A note is dated before its change commits. Up to this difference, a slow commit is assumed and not a wrong clock. */
 const COMMIT_MAX_MS = 10_000;
 
 interface TimeGoal {
@@ -52,9 +52,10 @@ export async function findRevision(
     throw new BackupError(`${where} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
   const base = own.findLast((entry) => entry.revision === reached && entry.timeMs <= timeMs)!;
-  // The restore may not need this backup. If it does, it reports the error.
+  // These notes only serve to compare the clocks, so an error is ignored. A restore that needs this backup fails later.
   const baseNotes = await readNotes(target, base, key).catch(() => []);
-  // A backup has the time of the member that was read, and notes have the leader's. Either clock may be the wrong one.
+  // The time of a backup comes from the clock of the member that served it. The times in its notes come from the
+  // leader's clock. Either clock may be wrong.
   const lastChangesMs = baseNotes.findLast(({ revision }) => revision < base.revision)?.timeMs ?? 0;
   let skew = lastChangesMs > timeMs && { skewMs: lastChangesMs - base.timeMs };
   for (;;) {
