@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createServer as createHttp2Server, createSecureServer } from "node:http2";
 import { type AddressInfo, connect, createServer as createTcpServer, type Server } from "node:net";
 import { dirname, join } from "node:path";
-import { createServer } from "node:tls";
+import { createSecureContext, createServer } from "node:tls";
 import {
   createTestAuthority,
   type IssuedFiles,
@@ -15,6 +15,17 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { connectSocket } from "./connect-socket.ts";
 import { runCli } from "./testing/cli-run.ts";
 import { clientOf, ends, failure, replica } from "./testing/client-harness.ts";
+
+/** OpenSSL detects a wrong passphrase by the padding, which is valid by chance for about 1 in 256. */
+function wrongPassphrase(key: string | Buffer, isDetected: boolean): string {
+  for (let number = 0; ; number++) {
+    try {
+      createSecureContext({ key, passphrase: String(number) });
+    } catch (error) {
+      if (String(error).includes("bad decrypt") === isDetected) return String(number);
+    }
+  }
+}
 
 let authority: TestAuthority;
 let foreign: TestAuthority;
@@ -122,6 +133,9 @@ describe("a client over TLS", () => {
     const put = (tls: object) => clientOf([url], { tls, exactlyOnce: false }).put("a", "1");
     for (const [tls, text] of [
       [{ cert, key }, "tls.passphrase"],
+      [{ cert, key, passphrase: wrongPassphrase(key, true) }, "tls.passphrase"],
+      [{ cert, key: Buffer.from(key), passphrase: wrongPassphrase(key, false) }, "tls.passphrase"],
+      [{ cert, key: cert }, "tls.key has no private key"],
       [{ cert, key: server.key }, "does not belong to the certificate"],
       [{ cert: plain, key: cert }, "tls.cert has no certificate"],
       [{ ca: Promise.resolve(authority.cert) }, "Promise"],

@@ -4,6 +4,7 @@ import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import { AttemptError } from "./attempt-error.ts";
+import { textFrom } from "./bytes.ts";
 import type { TlsOptions } from "./types.ts";
 
 /** Opens a socket to the origin of a URL. The socket may still be connecting when it is returned. */
@@ -29,14 +30,18 @@ function connectTls(options: tls.ConnectionOptions): tls.TLSSocket {
   try {
     return tls.connect(options);
   } catch (cause) {
-    const message = `the options for TLS can't be used: ${optionsProblem(cause as Error)}; nothing was sent`;
+    const message = `the options for TLS can't be used: ${optionsProblem(cause as Error, options)}; nothing was sent`;
     throw new AttemptError("invalid-argument", message, { applied: "no", facts: { subject: "tls" }, cause });
   }
 }
 
-function optionsProblem(error: Error): string {
-  if (/bad decrypt/.test(error.message))
+function optionsProblem(error: Error, { key }: tls.ConnectionOptions): string {
+  const isUnreadable = /DECODER routines/.test(error.message);
+  const isEncrypted = (ArrayBuffer.isView(key) ? textFrom(key) : String(key)).includes("ENCRYPTED");
+  // About 1 in 256 wrong passphrases gives valid padding. OpenSSL then fails only when it decodes the key.
+  if (/bad decrypt/.test(error.message) || (isUnreadable && isEncrypted))
     return "tls.key is encrypted, and tls.passphrase is missing or wrong";
+  if (isUnreadable) return "tls.key has no private key in PEM format";
   if (/no start line/.test(error.message)) return "tls.cert has no certificate";
   return connectionFailure(error);
 }
