@@ -21,8 +21,6 @@ export class FollowState {
   stallProblem: string | undefined;
   /** Set while the newest full copy has another encryption key than the increments. */
   keyProblem: string | undefined;
-  /** Set while a member without a leader answers. The cluster may have later changes, so the backups get no newer. */
-  staleProblem: string | undefined;
   /** Times of the oldest full copies, by cluster. */
   #oldestMs: ReadonlyMap<string, number> = new Map();
   #newest: { readonly clusterId: string; readonly revision: number; readonly timeMs: number } | undefined;
@@ -42,7 +40,7 @@ export class FollowState {
 
   /** The backups have everything that the cluster had acknowledged at `timeMs`. */
   reached({ clusterId, revision }: Pick<BackupEntry, "clusterId" | "revision">, timeMs: number): void {
-    if (this.staleProblem === undefined) this.#newest = { clusterId, revision, timeMs };
+    this.#newest = { clusterId, revision, timeMs };
     this.#problem = undefined;
   }
 
@@ -68,12 +66,7 @@ export class FollowState {
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,
       problem:
-        this.stallProblem ??
-        this.#problem ??
-        this.staleProblem ??
-        this.#copyProblem ??
-        this.keyProblem ??
-        this.clusterProblem,
+        this.stallProblem ?? this.#problem ?? this.#copyProblem ?? this.keyProblem ?? this.clusterProblem,
     };
   }
 }

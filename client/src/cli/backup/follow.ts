@@ -15,7 +15,7 @@ import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
-export interface FollowOptions extends Omit<CreateOptions, "after" | "earlier"> {
+export interface FollowOptions extends Omit<CreateOptions, "after" | "earlier" | "answered"> {
   readonly everyMs: number;
   readonly fullEveryMs: number;
   /** How often the target is listed, to notice that somebody has deleted backups. */
@@ -39,6 +39,13 @@ const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 300_000;
 
 type Task = "backup" | "full copy";
+
+/** One increment or full copy. Both may run at once, at different members. */
+interface Attempt {
+  readonly options: CreateOptions;
+  /** Records the result. A member without a leader may lack later changes, so its answer counts as a failure. */
+  readonly reached: FollowState["reached"];
+}
 
 /**
  * Writes increments until the signal is aborted, and full copies beside them, so that a long copy delays no increment.
@@ -78,10 +85,6 @@ export class Follower {
     target.onSent = () => this.#stall.progressed();
     this.#options = {
       ...options,
-      answered: (staleNote) => {
-        state.staleProblem = staleNote;
-        if (staleNote !== undefined) this.#sayRarely(staleNote);
-      },
       progress: (bytes) => {
         this.#stall.progressed();
         progress?.(bytes);
@@ -175,12 +178,27 @@ export class Follower {
   async #step(): Promise<void> {
     if (this.#last === undefined || this.#hasGap) return this.#copy();
     const begunMs = Date.now();
-    const entry = await this.#increment(this.#last);
+    const { options, reached } = this.#attempt(this.#last);
+    const entry = await this.#increment(this.#last, options);
     if (entry === undefined) return this.#copy();
-    if (entry === "quiet") return this.#options.state.reached(this.#last, begunMs);
+    if (entry === "quiet") return reached(this.#last, begunMs);
     this.#last = entry;
-    this.#options.state.reached(entry, entry.timeMs);
+    reached(entry, entry.timeMs);
     await this.#options.created(entry);
+  }
+
+  #attempt(after: BackupEntry | undefined): Attempt {
+    const { state } = this.#options;
+    let staleNote: string | undefined;
+    const answered = (note: string | undefined): void => {
+      staleNote = note;
+      if (note !== undefined) this.#sayRarely(note);
+    };
+    return {
+      options: { ...this.#options, after, earlier: this.#last ? [this.#last] : [], answered },
+      reached: (entry, timeMs) =>
+        staleNote === undefined ? state.reached(entry, timeMs) : state.failed(staleNote),
+    };
   }
 
   /** Writes a full copy, or waits for the one that is being written. */
@@ -194,7 +212,7 @@ export class Follower {
   async #writeCopy(): Promise<void> {
     const { fullEveryMs, state } = this.#options;
     const dueMs = performance.now() + fullEveryMs;
-    const options = { ...this.#options, after: undefined, earlier: this.#last ? [this.#last] : [] };
+    const { options, reached } = this.#attempt(undefined);
     const copy = await createBackup(this.#client, this.#target, options).catch(async (error: unknown) => {
       // The target may be full of backups that are no longer kept. Only the first error is reported.
       await this.#tidy().catch(() => {});
@@ -209,7 +227,7 @@ export class Follower {
     const leadsFurther = last?.clusterId === copy.clusterId && isFurther(last, copy, {});
     if (!leadsFurther) {
       this.#last = copy;
-      state.reached(copy, copy.timeMs);
+      reached(copy, copy.timeMs);
     }
     await this.#options.created(copy);
     await this.#tidy().catch((error: unknown) => {
@@ -219,8 +237,7 @@ export class Follower {
   }
 
   /** Undefined if only a full copy can follow. */
-  async #increment(after: BackupEntry): Promise<BackupEntry | "quiet" | undefined> {
-    const options: CreateOptions = { ...this.#options, after, earlier: [after] };
+  async #increment(after: BackupEntry, options: CreateOptions): Promise<BackupEntry | "quiet" | undefined> {
     // Somebody has removed it, or the volume is not mounted any more.
     if ((await this.#target.has?.(after)) === false) {
       this.#sayRarely(
