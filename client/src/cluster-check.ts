@@ -7,6 +7,7 @@ import {
 import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import { idText } from "./bytes.ts";
+import type { CloseCause } from "./close-cause.ts";
 import { encode } from "./encode.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { nextRequestId } from "./request-id.ts";
@@ -108,8 +109,8 @@ class CheckedConnection implements ReplicaConnection {
     this.#connection.endSilence(failure);
   }
 
-  close(last: readonly LastRequest[] = []): Promise<void> {
-    return this.#connection.close(this.ready === undefined ? [] : last);
+  close(last: readonly LastRequest[] = [], cause?: CloseCause): Promise<void> {
+    return this.#connection.close(this.ready === undefined ? [] : last, cause);
   }
 }
 

@@ -1,4 +1,4 @@
-import { AttemptError } from "./attempt-error.ts";
+import { type CloseCause, clientClosed, closedError } from "./close-cause.ts";
 import { type ConnectionOptions, defaultConnectionOptions, Session } from "./session.ts";
 import type { Connect, LastRequest, ReplicaConnection, StreamedAnswer, StreamOptions } from "./transport.ts";
 
@@ -29,7 +29,7 @@ export class Connection implements ReplicaConnection {
   readonly #sessions = new Set<Session>();
   /** Streams use a separate connection, so that their data does not delay calls. */
   #streams: Connection | undefined;
-  #closed = false;
+  #closeCause: CloseCause | undefined;
 
   /** For `onSilent` see {@link SessionEvents}. */
   constructor(url: string, options: Partial<ConnectionOptions> = {}, onSilent: () => void = () => {}) {
@@ -78,7 +78,7 @@ export class Connection implements ReplicaConnection {
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
-    if (this.#closed) throw clientClosed();
+    if (this.#closeCause !== undefined) throw closedError(this.#closeCause);
     this.#streams ??= new Connection(this.url, {
       ...this.#options,
       contentType: "application/connect+proto",
@@ -90,19 +90,19 @@ export class Connection implements ReplicaConnection {
     return session.stream(path, body, options);
   }
 
-  async close(last: readonly LastRequest[] = []): Promise<void> {
-    this.#closed = true;
+  async close(last: readonly LastRequest[] = [], cause: CloseCause = clientClosed): Promise<void> {
+    this.#closeCause = cause;
     const taker = last.length === 0 ? undefined : this.ready;
     let farewell: Promise<void> | undefined;
     for (const session of this.#sessions) {
       if (session === taker) farewell = session.farewell(last);
-      else session.destroy("the client was closed");
+      else session.destroy(cause.text);
     }
-    await Promise.all([farewell, this.#streams?.close()]);
+    await Promise.all([farewell, this.#streams?.close([], cause)]);
   }
 
   #connect(): Session {
-    if (this.#closed) throw clientClosed();
+    if (this.#closeCause !== undefined) throw closedError(this.#closeCause);
     const session: Session = new Session(this.url, this.#options, {
       onSilent: this.#onSilent,
       onLate: () => {
@@ -131,8 +131,4 @@ export class Connection implements ReplicaConnection {
     this.#session = late;
     newer?.stopConnecting();
   }
-}
-
-function clientClosed(): AttemptError {
-  return new AttemptError("closed", "the client is closed", { applied: "no" });
 }

@@ -3,6 +3,7 @@ import { ResponseHeaderSchema } from "@rstore/proto/rstore/v1/kv";
 import { expect, onTestFinished, test } from "vitest";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
+import { connectByFetch } from "./fetch-connection.ts";
 import { normalUrl } from "./normal-url.ts";
 
 const [a, b, c] = ["http://a:1", "http://b:1", "http://c:1"] as const;
@@ -49,6 +50,21 @@ test("if all endpoints have failed, the one with the earliest retry time is used
   endpoints.failed(endpoints.at(a), 10);
   expect(endpoints.any(20).url).toBe(b);
 });
+
+test.each([
+  ["HTTP/2", connectWith()],
+  ["fetch", connectByFetch],
+])(
+  "with %s, a former member is unavailable, and only a closed client says that it is closed",
+  async (_, connect) => {
+    const endpoints = new Endpoints([a], connect);
+    const former = endpoints.at(b);
+    endpoints.learn({ clusterId: 1n, configurationIndex: 5n, urls: [a] });
+    await expect(former.connection.open()).rejects.toMatchObject({ reason: "unavailable", applied: "no" });
+    await endpoints.close();
+    await expect(endpoints.at(a).connection.open()).rejects.toMatchObject({ reason: "closed" });
+  },
+);
 
 test("learned endpoints of former members are removed; configured ones are kept", () => {
   const endpoints = new Endpoints([a], connectWith());

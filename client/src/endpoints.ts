@@ -1,5 +1,6 @@
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
 import type { AttemptError } from "./attempt-error.ts";
+import { endpointRemoved } from "./close-cause.ts";
 import { type Opened, raceConnections } from "./connection-race.ts";
 import type { ErrorFacts } from "./errors.ts";
 import { memberUrl, normalUrl } from "./normal-url.ts";
@@ -272,7 +273,7 @@ export class Endpoints {
 
   #forget(endpoint: Endpoint): void {
     if (endpoint.connection.inflight > 0) return;
-    void endpoint.connection.close();
+    void endpoint.connection.close([], endpointRemoved);
     this.#known.delete(endpoint.url);
   }
 }

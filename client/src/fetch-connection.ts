@@ -5,6 +5,7 @@ import { Answer, settle } from "./answer.ts";
 import { anySignal } from "./any-signal.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
+import { type CloseCause, clientClosed, closedError } from "./close-cause.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { pause } from "./pause.ts";
@@ -30,6 +31,7 @@ class FetchConnection implements ReplicaConnection, Channel {
   readonly #url: string;
   readonly #closing = new AbortController();
   readonly #cacheOption = cacheOption();
+  #closeCause: CloseCause | undefined;
 
   constructor(url: string) {
     this.#url = url;
@@ -40,8 +42,8 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async open(): Promise<Channel> {
-    if (!this.#closing.signal.aborted) return this;
-    throw new AttemptError("closed", "the client is closed", { applied: "no" });
+    if (this.#closeCause !== undefined) throw closedError(this.#closeCause);
+    return this;
   }
 
   async call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -109,7 +111,8 @@ class FetchConnection implements ReplicaConnection, Channel {
   /** The browser detects lost connections itself. There is no way to send a ping. */
   endSilence(): void {}
 
-  async close(last: readonly LastRequest[] = []): Promise<void> {
+  async close(last: readonly LastRequest[] = [], cause: CloseCause = clientClosed): Promise<void> {
+    this.#closeCause = cause;
     this.#closing.abort();
     const calls = last.map(({ path, body, authorization }) => {
       const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
@@ -157,9 +160,9 @@ class FetchConnection implements ReplicaConnection, Channel {
       });
     }
     const trust = this.#url.startsWith("https:") ? ", and that the browser trusts its certificate" : "";
-    const why = this.#closing.signal.aborted
-      ? "the client was closed"
-      : `${messageOf(cause)}; check that the replica runs and allows this page's origin${trust}` +
+    const why =
+      this.#closeCause?.text ??
+      `${messageOf(cause)}; check that the replica runs and allows this page's origin${trust}` +
         " (the browser's console shows the cause)";
     // A browser does not report whether the request was sent.
     return new AttemptError("unavailable", `the request to ${this.#url} failed: ${why}`, {

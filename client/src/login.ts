@@ -2,6 +2,7 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { messageOf } from "@rstore/proto/words/is-error";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
+import type { CloseCause } from "./close-cause.ts";
 import { encode } from "./encode.ts";
 import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
 import { nextRequestId } from "./request-id.ts";
@@ -225,10 +226,11 @@ class IdentifiedConnection implements ReplicaConnection {
     this.#connection.endSilence(failure);
   }
 
-  close(last: readonly LastRequest[] = []): Promise<void> {
+  close(last: readonly LastRequest[] = [], cause?: CloseCause): Promise<void> {
     const authorization = this.#logins.current?.authorization;
     return this.#connection.close(
       authorization === undefined ? last : last.map((request) => ({ ...request, authorization })),
+      cause,
     );
   }
 }

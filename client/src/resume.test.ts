@@ -27,6 +27,27 @@ test("a watch asks members to refuse it without a leader, and waits at one when 
   expect(refusals).toBe(2);
 });
 
+test("a watch goes on at another member if its member is removed before the stream opens", async () => {
+  const hooks: FakeHooks = {
+    watch: async function* () {
+      yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+    },
+  };
+  const [staying, removed] = [await replica(hooks), await replica(hooks)];
+  const learn = (...urls: readonly string[]) =>
+    endpoints.learn({ clusterId: 0n, configurationIndex: 1n, urls });
+  const token = () => {
+    learn(staying.url);
+    return "secret";
+  };
+  const client = clientOf([staying], { discover: false, auth: { token } });
+  const { endpoints } = client.calls;
+  learn(staying.url, removed.url);
+  endpoints.delayedStream(endpoints.at(staying.url), performance.now());
+  await client.watch({ key: "a" }).started();
+  expect(endpoints.urls).toEqual([staying.url]);
+});
+
 test("a scan leaves a replica that sends nothing", async () => {
   const asked = Promise.withResolvers<void>();
   let streams = 0;

@@ -5,6 +5,7 @@ import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
+import { clientClosed } from "./close-cause.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { connectionSubject } from "./errors.ts";
@@ -242,7 +243,7 @@ export class Session implements Channel {
 
   /** Fails the calls in progress, sends the last requests, and closes the connection when they are answered. */
   async farewell(last: readonly LastRequest[]): Promise<void> {
-    this.#failure = "the client was closed";
+    this.#failure = clientClosed.text;
     this.#connection.giveUpAll();
     this.#isRetired = true;
     const timeoutMs = farewellMaxMs;

@@ -1,3 +1,5 @@
+import type { CloseCause } from "./close-cause.ts";
+
 /** The metadata of a request. */
 export interface RequestOptions {
   readonly timeoutMs: number;
@@ -68,9 +70,9 @@ export interface ReplicaConnection {
   endSilence(failure: string): void;
   /**
    * Closes the connection. Calls in progress fail. The `last` requests are sent if that is possible immediately.
-   * The promise resolves when they have ended, and never rejects.
+   * The promise resolves when they have ended, and never rejects. By default the cause is that the client is closed.
    */
-  close(last?: readonly LastRequest[]): Promise<void>;
+  close(last?: readonly LastRequest[], cause?: CloseCause): Promise<void>;
 }
 
 export interface TransportTraits {
