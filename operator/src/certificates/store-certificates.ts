@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
+import { authorityName } from "./authority-name.ts";
 
 export type { Issued };
 
@@ -17,15 +18,6 @@ export const CLOCKS_DIFFER_MS = 3_600_000;
 export function createStoreAuthority(store: string, nowMs: number): Promise<Issued> {
   const validity = { startsMs: nowMs - CLOCKS_DIFFER_MS, endsMs: nowMs + AUTHORITY_LIFE_MS };
   return createAuthority(authorityName(store), validity);
-}
-
-/** Whether `createStoreAuthority` made this certificate for the store. */
-export function isAuthorityOf(cert: string, store: string): boolean {
-  return parsed(cert)?.subject === `CN=${authorityName(store)}`;
-}
-
-function authorityName(store: string): string {
-  return `rstore ${store}`.slice(0, 64);
 }
 
 export function issueMember(authority: Issued, hosts: readonly string[], nowMs: number): Promise<Issued> {

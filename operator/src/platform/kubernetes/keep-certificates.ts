@@ -1,14 +1,15 @@
 import { decodePem } from "@rstore/proto/program/pem-files";
+import { isAuthorityOf } from "../../certificates/authority-name.ts";
 import { AuthorityError, adoptAuthority, isAdopted, partsOf } from "../../certificates/given-authority.ts";
 import { type Certified, nextMemberCertificate } from "../../certificates/next-certificate.ts";
 import {
   createStoreAuthority,
   hasPassed,
-  isAuthorityOf,
   isIssuedBy,
   isRenewalDue,
   issueAdministrator,
   issueMember,
+  parsed,
 } from "../../certificates/store-certificates.ts";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import type { V1Secret } from "../../kube/objects.ts";
@@ -83,7 +84,7 @@ export function keepAuthority(parts: KeepParts): Promise<Certified> {
     if (store.spec.tls.authority === undefined) {
       // A copy of a namespace has the authority of the original. With it, copied volumes could vote in the original's cluster.
       const name = `${store.namespace}/${store.name}`;
-      const isOwn = present !== undefined && !isAdopted(present) && isAuthorityOf(present.cert, name);
+      const isOwn = present !== undefined && !isAdopted(present) && isAuthorityOf(parsed(present.cert), name);
       if (isOwn && !isRenewalDue(present.cert, nowMs)) return present;
       const issued = await createStoreAuthority(name, nowMs);
       return { ...issued, ca: issued.cert };

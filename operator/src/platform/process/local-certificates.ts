@@ -1,6 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { isAuthorityOf } from "../../certificates/authority-name.ts";
 import type { Issued } from "../../certificates/store-certificates.ts";
 import type { CallerTls } from "../../member/replica-client.ts";
 import { readFileIfThere, writeFileDurably } from "./durable-file.ts";
@@ -8,6 +9,7 @@ import { localHost } from "./slot-address.ts";
 
 /** The certificates are checked at this interval. */
 const checkEveryMs = 3_600_000;
+const storeName = "local";
 
 /** The files for TLS in the folder of a store. */
 export function tlsFiles(folder: string) {
@@ -26,7 +28,7 @@ export function tlsFiles(folder: string) {
 export function hasForeignAuthority(folder: string): boolean {
   const cert = readFileIfThere(tlsFiles(folder).ca);
   try {
-    return cert !== undefined && new X509Certificate(cert).subject !== "CN=rstore local";
+    return cert !== undefined && !isAuthorityOf(new X509Certificate(cert), storeName);
   } catch {
     return false;
   }
@@ -72,7 +74,7 @@ export class LocalCertificates {
     const authority = await this.#kept(ca, caKey, () => {
       // The certificates of an earlier authority would be refused. They are deleted first, in case of a crash.
       for (const file of [replica, admin, ca]) rmSync(file, { force: true });
-      return createStoreAuthority("local", nowMs);
+      return createStoreAuthority(storeName, nowMs);
     });
     const isDue = (cert: string): boolean => isRenewalDue(cert, nowMs);
     const hosts = ["localhost", localHost, "::1"];
