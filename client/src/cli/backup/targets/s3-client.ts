@@ -42,7 +42,8 @@ function warnOfLeftParts({ middlewareStack }: S3Client, say: AttemptOptions["say
       (args) =>
         next(args).catch((error: unknown) => {
           if (commandName !== "AbortMultipartUploadCommand") throw error;
-          say?.(`the parts of an unfinished backup may remain in the bucket: ${s3Problem(error)}`);
+          if ((error as Error).name !== "NoSuchUpload")
+            say?.(`the parts of an unfinished backup may remain in the bucket: ${s3Problem(error)}`);
           return { output: { $metadata: {} }, response: undefined };
         }),
     { step: "initialize", name: "leftParts" },

@@ -296,6 +296,27 @@ describe("backups in S3", () => {
     await expect(write(twoParts)).rejects.toThrow("QuotaExceeded");
   });
 
+  it("name the error of a part while the writer waits for the upload", async () => {
+    server.intercept = ({ method }) => (method === "PUT" ? [400, errorXml("QuotaExceeded")] : undefined);
+    await expect(write(Buffer.alloc(110_000_000))).rejects.toThrow(/^can't write .*QuotaExceeded/);
+  });
+
+  it("count as written if a repeated completion finds no upload, but only if the whole object exists", async () => {
+    const say = vi.fn();
+    target = openS3Target("s3://bucket", env, { say });
+    let joined = twoParts.subarray(1);
+    server.intercept = (request) => {
+      if (!isCompletion(request) && request.method !== "DELETE") return undefined;
+      if (!server.uploads.delete("u")) return [404, errorXml("NoSuchUpload")];
+      server.objects.set(request.url!.split("?")[0]!, joined);
+      return [504, ""];
+    };
+    await expect(write(twoParts)).rejects.toThrow("NoSuchUpload");
+    expect.soft(say).not.toHaveBeenCalled();
+    joined = twoParts;
+    await write(twoParts, 6);
+  });
+
   it("count as deleted if the object is gone, but not if the bucket is", async () => {
     server.intercept = () => [404, errorXml("NoSuchKey")];
     await target.delete("name");

@@ -133,8 +133,8 @@ class S3Target implements BackupTarget {
     const { place, bucket: Bucket, folder } = this.#place;
     const name = nameOf(entry);
     const target = { Bucket, Key: `${folder}${name}` };
-    return new S3Upload(this.#client, target, `${place.replace(/\/+$/, "")}/${name}`, () =>
-      this.#isListed(name),
+    return new S3Upload(this.#client, target, `${place.replace(/\/+$/, "")}/${name}`, async () =>
+      (await this.#sizes(name)).get(name),
     );
   }
 

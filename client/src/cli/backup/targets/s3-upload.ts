@@ -16,14 +16,15 @@ export class S3Upload implements BackupSink {
   readonly name: string;
   readonly #body = new PassThrough();
   readonly #done: Promise<void>;
+  #bytes = 0;
   #failure: unknown;
 
-  /** @param isListed asks the bucket whether it has the object */
+  /** @param listedBytes asks the bucket for the size of the object; undefined if it is missing */
   constructor(
     client: S3Client,
     { Bucket, Key }: { readonly Bucket: string; readonly Key: string },
     name: string,
-    isListed: () => Promise<boolean>,
+    listedBytes: () => Promise<number | undefined>,
   ) {
     this.name = name;
     const upload = new Upload({
@@ -33,10 +34,17 @@ export class S3Upload implements BackupSink {
       queueSize: PARTS_AT_ONCE,
       leavePartsOnError: false,
     });
-    this.#done = upload.done().then(async ({ ETag }) => {
-      if (isStrongTag(ETag) || (await isListed())) return;
-      throw new Error(falseSuccess("lacks"));
-    });
+    this.#done = upload.done().then(
+      async ({ ETag }) => {
+        if (isStrongTag(ETag) || (await listedBytes()) !== undefined) return;
+        throw new Error(falseSuccess("lacks"));
+      },
+      async (error: Error) => {
+        // If the answer to a completion is lost, some servers refuse its retry because the upload has ended.
+        const mayBeComplete = error.name === "NoSuchUpload" && this.#body.writableEnded;
+        if (!mayBeComplete || (await listedBytes().catch(() => undefined)) !== this.#bytes) throw error;
+      },
+    );
     this.#done.catch((error: unknown) => {
       this.#failure = error;
       this.#body.destroy();
@@ -46,8 +54,11 @@ export class S3Upload implements BackupSink {
 
   async write(bytes: Uint8Array): Promise<void> {
     if (this.#failure !== undefined) throw this.#error();
+    this.#bytes += bytes.length;
     if (this.#body.write(bytes)) return;
-    await Promise.race([once(this.#body, "drain"), this.#done.catch(() => {})]);
+    const ended = this.#done.catch(() => {});
+    // After a failed part the SDK first destroys the body with an AbortError. Only the upload's result has the cause.
+    await Promise.race([once(this.#body, "drain").catch(() => ended), ended]);
     if (this.#failure !== undefined) throw this.#error();
   }
 
