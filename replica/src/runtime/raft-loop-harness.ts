@@ -95,7 +95,8 @@ export class LoopHarness {
   readonly queue = new WriteQueue(limits);
   readonly proposals = new Proposals({ queue: this.queue, limits, wallMs: () => 0 });
   readonly reads = new LinearizableReads(limits);
-  canApply = true;
+  /** How many more entries the store has room for. */
+  appliesLeft = Number.POSITIVE_INFINITY;
   effectsDueMs = Number.POSITIVE_INFINITY;
   readonly node: RawNode;
   readonly loop: RaftLoop;
@@ -134,11 +135,12 @@ export class LoopHarness {
           }),
         apply: (entry) => {
           this.applied.push(entry);
+          this.appliesLeft -= 1;
           this.proposals.applied(entry, [{ type: "put", revision: entry.index, previous: undefined }]);
           return true;
         },
         appended: () => {},
-        canApply: () => this.canApply,
+        canApply: () => this.appliesLeft > 0,
         isCutOff: () => false,
         softStateChanged: () => {},
         turnEnded: () => this.effectsDueMs,

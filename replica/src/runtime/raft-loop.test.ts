@@ -1,3 +1,4 @@
+import { isCollected } from "@rstore/proto/testing/is-collected";
 import { beforeEach, describe, expect, test } from "vitest";
 import { limits } from "./limits.ts";
 import { empty, ids, LoopHarness, put } from "./raft-loop-harness.ts";
@@ -21,6 +22,29 @@ describe("RaftLoop", () => {
     expect(answers).toHaveLength(1);
   });
 
+  test("an applied entry is released although later ones still wait", async () => {
+    const { node, applied } = alone;
+    const ready = node.ready.bind(node);
+    // The loop gets copies, because the log of the harness keeps its entries.
+    node.ready = () => {
+      const next = ready();
+      return { ...next, committedEntries: next.committedEntries.map((entry) => ({ ...entry })) };
+    };
+    alone.appliesLeft = 0;
+    for (let i = 0; i < 2; i += 1) {
+      void alone.queue.add([put()], { deadlineMs: 1000 });
+      alone.loop.schedule();
+      await alone.clock.settle();
+      await alone.disk();
+    }
+    alone.appliesLeft = 1;
+    alone.loop.schedule();
+    await alone.clock.settle();
+    expect(node.appliedIndex).toBe(node.log.durableIndex - 1n);
+    const takeWeakly = () => new WeakRef(applied.pop()!);
+    expect(await isCollected(takeWeakly())).toBe(true);
+  });
+
   test("writes that arrive during a disk write share the next entry: group commit", async () => {
     for (let i = 0; i < 2; i += 1) {
       void alone.queue.add([put()], { deadlineMs: 1000 });
@@ -39,14 +63,14 @@ describe("RaftLoop", () => {
   });
 
   test("nothing is applied while the overlay is full, and nothing is lost", async () => {
-    alone.canApply = false;
+    alone.appliesLeft = 0;
     const before = alone.applied.length;
     const answer = alone.queue.add([put()], { deadlineMs: 1000 });
     alone.loop.schedule();
     await alone.clock.settle();
     await alone.disk();
     expect(alone.applied).toHaveLength(before);
-    alone.canApply = true;
+    alone.appliesLeft = Number.POSITIVE_INFINITY;
     alone.loop.schedule();
     await alone.clock.settle();
     expect(await answer).toHaveLength(1);

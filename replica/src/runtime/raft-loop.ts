@@ -1,4 +1,3 @@
-import { assert } from "../assert.ts";
 import type { RawNode } from "../raft/raw-node.ts";
 import type { Entry, InstallSnapshot, Message, Ready, SnapshotMetadata, SoftState } from "../raft/types.ts";
 import type { Clock } from "./clock.ts";
@@ -58,8 +57,8 @@ export class RaftLoop {
   readonly #parts: LoopParts;
   #messages: Message[] = [];
   #tasks: (() => void)[] = [];
+  /** Entries that are committed and not yet applied. */
   #committed: Entry[] = [];
-  #committedAt = 0;
   /** Disk writes in progress, in order. */
   readonly #writing: {
     readonly ready: Ready;
@@ -300,10 +299,7 @@ export class RaftLoop {
 
   #installed(snapshot: SnapshotMetadata): void {
     const { proposals } = this.#parts;
-    this.#committed = this.#committed
-      .slice(this.#committedAt)
-      .filter((entry) => entry.index > snapshot.index);
-    this.#committedAt = 0;
+    this.#committed = this.#committed.filter((entry) => entry.index > snapshot.index);
     proposals.skipped(snapshot.index);
   }
 
@@ -312,28 +308,25 @@ export class RaftLoop {
     if (this.#installing !== undefined) return;
     let bytes = 0;
     let applied: bigint | undefined;
-    while (this.#committedAt < this.#committed.length && effects.canApply()) {
+    let count = 0;
+    while (count < this.#committed.length && effects.canApply()) {
       if (bytes >= limits.applyTurnMaxBytes) break;
-      const entry = this.#committed[this.#committedAt]!;
+      const entry = this.#committed[count]!;
       if (!effects.apply(entry)) {
         this.schedule();
         break;
       }
-      this.#committedAt += 1;
+      count += 1;
       bytes += entry.data.length;
       applied = entry.index;
     }
-    if (this.#committedAt === this.#committed.length && this.#committedAt > 0) {
-      this.#committed = [];
-      this.#committedAt = 0;
-    }
     if (applied !== undefined) {
+      this.#committed.splice(0, count);
       node.applied(applied);
       // The core may hand out more entries now.
       this.#drainReady();
-      if (this.#committedAt < this.#committed.length && effects.canApply()) this.schedule();
+      if (this.#committed.length > 0 && effects.canApply()) this.schedule();
     }
-    assert(this.#committedAt <= this.#committed.length, "applied more than was committed");
     reads.serve(node.appliedIndex);
   }
 }
