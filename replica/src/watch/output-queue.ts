@@ -5,7 +5,8 @@ type QueuedOutput = WatchOutput | WatchNote;
 /** The outputs that a caller has not taken yet, in order. */
 export class OutputQueue {
   readonly #joinsParts: boolean;
-  #outputs: QueuedOutput[] = [];
+  /** The places of taken outputs are cleared, because the queue of a slow caller may never become empty. */
+  #outputs: (QueuedOutput | undefined)[] = [];
   #taken = 0;
   #bytes = 0;
   #openId: number | undefined;
@@ -60,9 +61,9 @@ export class OutputQueue {
   take(): QueuedOutput | undefined {
     const output = this.#outputs[this.#taken];
     if (output === undefined) return undefined;
-    this.#taken++;
-    if (this.#taken === this.#outputs.length) {
-      this.#outputs = [];
+    this.#outputs[this.#taken++] = undefined;
+    if (2 * this.#taken >= this.#outputs.length) {
+      this.#outputs = this.#outputs.slice(this.#taken);
       this.#taken = 0;
     }
     this.#bytes -= eventBytes(output);
@@ -76,9 +77,10 @@ export class OutputQueue {
 
   /** Removes all outputs of a watch. */
   drop(id: number): void {
-    this.#outputs = this.#outputs.slice(this.#taken).filter((output) => output.id !== id);
+    const kept = this.#outputs.filter((output) => output !== undefined).filter((output) => output.id !== id);
+    this.#outputs = kept;
     this.#taken = 0;
-    this.#bytes = this.#outputs.reduce((sum, output) => sum + eventBytes(output), 0);
+    this.#bytes = kept.reduce((sum, output) => sum + eventBytes(output), 0);
     this.#held = this.#held.filter((output) => output.id !== id);
     if (this.#openId === id) this.#close();
   }
