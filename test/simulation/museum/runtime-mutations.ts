@@ -106,8 +106,8 @@ export const runtimeMutations: readonly Mutation[] = [
     themes: ["snapshots"],
     faults: ["A15", "B8"],
     file: "runtime/raft-loop.ts",
-    search: "      .filter((entry) => entry.index > snapshot.index);",
-    replace: "      .filter((entry) => entry.index > 0n);",
+    search: ".filter((entry) => entry.index > snapshot.index);",
+    replace: ".filter((entry) => entry.index > 0n);",
   },
   {
     name: "appends-before-the-snapshot-is-installed",
