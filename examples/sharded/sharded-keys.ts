@@ -12,6 +12,8 @@ import { shardOf } from "./shards.ts";
 import { hasState, howToGiveUp, type Stores } from "./stores.ts";
 
 const timeoutMs = 5_000;
+/** With only the rest of `timeoutMs`, the last attempt could time out at a healthy store, with an unknown outcome. */
+const attemptMinMs = 2_000;
 const retryMs = 20;
 
 /** Reads and writes each key in the store of its shard. */
@@ -44,7 +46,7 @@ export class ShardedKeys {
         const compares = [hasState(shard, "open", epoch)];
         const answer = await this.#stores
           .at(store)
-          .txn({ compares, success: [operation] }, { timeoutMs: leftMs });
+          .txn({ compares, success: [operation] }, { timeoutMs: Math.max(leftMs, attemptMinMs) });
         if (answer.succeeded) return { header: answer.header, result: answer.results[0] };
       }
       await pause(retryMs);

@@ -1,8 +1,11 @@
 import type { IncomingMessage } from "node:http";
 import { RstoreError, textFromUtf8 } from "@rstore/client";
 
-/** As in a replica. */
-const bodyMaxBytes = 1536 * 1024;
+/**
+ * A replica's limit for a request, less room for the key and the condition. The request that copies a value is longer
+ * than the one that put it, so a value that only just fits would stop the move of its shard.
+ */
+export const bodyMaxBytes = (1536 - 2) * 1024;
 /** The limit of a store, less the prefixes under which the gateway stores a key. */
 const keyMaxBytes = 1024 - "sharded/keys/00/".length;
 /** What `curl -d` sends, whatever the data is. */

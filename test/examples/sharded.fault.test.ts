@@ -10,6 +10,7 @@ import { ShardMap } from "../../examples/sharded/shard-map.ts";
 import { ShardedKeys } from "../../examples/sharded/sharded-keys.ts";
 import { chooseStore, shardOf, shards } from "../../examples/sharded/shards.ts";
 import { acceptShard, Stores } from "../../examples/sharded/stores.ts";
+import { bodyMaxBytes } from "../../examples/sharded/values.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest, useCluster } from "../cluster/use-cluster.ts";
@@ -199,11 +200,16 @@ describe("examples/sharded", () => {
     await expect.poll(() => mover.problem).toContain("no answer");
   });
 
-  it("does not blame a move if a store has lost its shards", async () => {
+  it("blames neither a move nor the timeout of its last attempt if a store has lost its shards", async () => {
     const key = Buffer.from("name");
     const keys = store().client().prefix("emptied/");
     await keys.putJson(`shards/${shardOf(key)}`, { store: "http://empty", epoch: 1 });
-    const empty = { txn: async () => ({ succeeded: false }) };
+    const empty = {
+      txn: async (_: unknown, { timeoutMs }: { timeoutMs: number }) => {
+        if (timeoutMs < 1_000) throw new Error("no answer in time");
+        return { succeeded: false };
+      },
+    };
     const sharded = new ShardedKeys(await ShardMap.open(keys), { at: () => empty } as unknown as Stores);
     await expect(sharded.run(key, (stored) => ({ type: "get", key: stored }))).rejects.toThrow(
       /copy of the map is outdated.*has lost its data/,
@@ -270,6 +276,14 @@ describe("examples/sharded", () => {
       };
       return { at, settle, gateway, read, giveUp };
     }
+
+    it("copies the largest value that the gateway accepts, under the longest key", async () => {
+      const { at, settle } = await prepareMove(2);
+      const longest = key.padEnd(1_024 - `${crypto.randomUUID()}/${from}/`.length, "x");
+      await at(from).put(longest, new Uint8Array(bodyMaxBytes));
+      expect(await settle()).toBeUndefined();
+      expect((await at(to).get(longest)).keyValue?.value.length).toBe(bodyMaxBytes);
+    });
 
     /** An empty store answers at the address, from the first call with `first` to the next one with `last`. */
     function emptied(address: string, first = "", last?: string): Intercept {
