@@ -97,6 +97,42 @@ describe("examples/chat", () => {
       await expect.poll(() => pia.texts()).toEqual(["first", "second"]);
     });
 
+    it("shows its own messages once if they were sent before its stream began", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const abe = await (await ChatPage.open(browsers[0]!, url)).signUp("abe");
+      const bea = await (await ChatPage.open(browsers[1]!, url)).signUp("bea");
+      await Promise.all([abe.writeTo("bea"), bea.writeTo("abe")]);
+      const release = await holdStreams(abe);
+      await abe.page.reload();
+      for (const text of ["first", "second"]) await abe.send(text);
+      await expect.poll(() => bea.texts()).toEqual(["first", "second"]);
+      release();
+      await expect.poll(() => abe.page.getByRole("button", { name: "Delete", exact: true }).count()).toBe(2);
+      expect(await abe.texts()).toEqual(["first", "second"]);
+    });
+
+    it("stays signed in, and repeats the calls that the limit on calls has refused", async () => {
+      const { url } = await ChatServer.start(cluster());
+      const cal = await (await ChatPage.open(browsers[0]!, url)).signUp("cal");
+      await (await ChatPage.open(browsers[1]!, url)).signUp("dee");
+      await cal.writeTo("dee");
+      const refusal = { status: 429, json: { code: "resource_exhausted" } };
+      for (const method of ["SendMessage", "GetHistory", "DeleteMessage"]) {
+        await cal.page.route(`**/${method}`, (route) => route.fulfill(refusal), { times: 1 });
+      }
+      // The error of a stream is in its last message, which has the flag 2.
+      const end = Buffer.from(JSON.stringify({ error: refusal.json }));
+      const body = Buffer.concat([Buffer.of(2, 0, 0, 0, end.length), end]);
+      const contentType = "application/connect+json";
+      await cal.page.route("**/Follow", (route) => route.fulfill({ contentType, body }), { times: 1 });
+      await Promise.all([cal.page.waitForResponse("**/Follow"), cal.page.reload()]);
+      await cal.send("Hello");
+      cal.page.on("dialog", (dialog) => dialog.accept());
+      await cal.page.getByRole("button", { name: "Delete", exact: true }).click();
+      await expect.poll(() => cal.texts()).toEqual([]);
+      expect(cal.problems).toEqual([]);
+    });
+
     it("drops a conversation that the store has lost, as after a restore", async () => {
       const first = await ChatServer.start(cluster());
       const second = await ChatServer.start(cluster());
@@ -333,6 +369,10 @@ describe("examples/chat", () => {
       expect(codes).toContain(Code.ResourceExhausted);
       await ian.signOut({});
       expect(await codeOf(ian.getHistory({ partner: "gil" }))).toBe(Code.Unauthenticated);
+    });
+
+    it("serves the page for a link to which a query was added", async () => {
+      expect((await fetch(`${server.url}/?utm_source=mail`)).status).toBe(200);
     });
 
     it("keeps running whenever its callers disconnect (C10)", async () => {

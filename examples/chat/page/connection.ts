@@ -3,9 +3,11 @@ import { createConnectTransport } from "@connectrpc/connect-web";
 import { ChatService, type FollowResponse } from "../gen/chat/v1/chat_pb.ts";
 
 type Chat = Client<typeof ChatService>;
+type Call<T> = (chat: Chat, options: { timeoutMs: number }) => Promise<T>;
 
 const callTimeoutMs = 5_000;
 const retryMs = 500;
+const tooFastMs = 1_000;
 /** Servers send something every few seconds. */
 const silentMaxMs = 12_000;
 
@@ -33,8 +35,20 @@ export class Connection {
     this.#onConnected = onConnected;
   }
 
-  /** Repeats the call until a server answers. */
-  async call<T>(run: (chat: Chat, options: { timeoutMs: number }) => Promise<T>): Promise<T> {
+  /** Repeats the call until a server answers, and until its limit on calls permits it. */
+  async call<T>(run: Call<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await this.callUnlessTooFast(run);
+      } catch (error) {
+        if (!isTooFast(error)) throw error;
+        await pause(tooFastMs);
+      }
+    }
+  }
+
+  /** Repeats the call until a server answers. Throws if the server's limit on calls refuses it. */
+  async callUnlessTooFast<T>(run: Call<T>): Promise<T> {
     for (;;) {
       const chat = this.#chat;
       try {
@@ -72,7 +86,8 @@ export class Connection {
       } catch (error) {
         if (signal.aborted) return;
         if (ConnectError.from(error).code === Code.OutOfRange) this.#revision = 0n;
-        await this.#leave(chat, error);
+        if (isTooFast(error)) await pause(tooFastMs);
+        else await this.#leave(chat, error);
       } finally {
         signal.removeEventListener("abort", end);
         clearTimeout(timer);
@@ -89,7 +104,7 @@ export class Connection {
       this.#url = this.#servers[next] ?? this.#servers[0] ?? this.#url;
       this.#chat = this.#connect(this.#url);
     }
-    await new Promise((resolve) => setTimeout(resolve, retryMs));
+    await pause(retryMs);
   }
 
   #connect(baseUrl: string): Chat {
@@ -99,4 +114,12 @@ export class Connection {
     };
     return createClient(ChatService, createConnectTransport({ baseUrl, interceptors: [authorize] }));
   }
+}
+
+function isTooFast(error: unknown): boolean {
+  return ConnectError.from(error).code === Code.ResourceExhausted;
+}
+
+function pause(durationMs: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, durationMs));
 }

@@ -32,6 +32,8 @@ export class ConversationView {
   async #load(before: number): Promise<void> {
     const request = { partner: this.partner, before };
     const { messages } = await this.#connection.call((chat, options) => chat.getHistory(request, options));
+    // The stream does not return the messages that were sent before it began.
+    for (const message of messages) this.#outbox.remove(message);
     this.#hasEarlier = messages.length > 0 && messages[0]!.number > 1;
     this.#add(messages);
   }

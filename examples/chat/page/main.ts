@@ -70,7 +70,7 @@ function markRead(): void {
   const { partner, newest, unread } = conversation;
   conversation.unread = 0;
   connection
-    .call((chat, options) => chat.markRead({ partner, number: newest!.number }, options))
+    .callUnlessTooFast((chat, options) => chat.markRead({ partner, number: newest!.number }, options))
     .catch(() => {
       // There were too many calls. The next response of the stream tries it again.
       conversation.unread = unread;
@@ -104,7 +104,7 @@ async function signIn(event: SubmitEvent): Promise<void> {
   const problem = byId("problem");
   problem.textContent = "";
   try {
-    const { token } = await connection.call<{ token: string }>((chat) =>
+    const { token } = await connection.callUnlessTooFast<{ token: string }>((chat) =>
       chat[method]({ name, password }, { timeoutMs: passwordTimeoutMs }),
     );
     form.reset();

@@ -1,4 +1,4 @@
-import { Code, ConnectError } from "@connectrpc/connect";
+import { ConnectError } from "@connectrpc/connect";
 import type { Connection } from "./connection.ts";
 
 export interface OutgoingMessage {
@@ -9,8 +9,6 @@ export interface OutgoingMessage {
   /** Why it can't be delivered. */
   problem?: string;
 }
-
-const tooFastMs = 1_000;
 
 /** Sends messages one after the other. One that is sent again after a failure has the same sequence. */
 export class Outbox {
@@ -39,19 +37,11 @@ export class Outbox {
   }
 
   async #send(message: OutgoingMessage): Promise<void> {
-    for (;;) {
-      try {
-        await this.#connection.call((chat, options) => chat.sendMessage(message, options));
-        return;
-      } catch (error) {
-        const { code, rawMessage } = ConnectError.from(error);
-        if (code !== Code.ResourceExhausted) {
-          message.problem = rawMessage;
-          this.#onChange();
-          return;
-        }
-        await new Promise((resolve) => setTimeout(resolve, tooFastMs));
-      }
+    try {
+      await this.#connection.call((chat, options) => chat.sendMessage(message, options));
+    } catch (error) {
+      message.problem = ConnectError.from(error).rawMessage;
+      this.#onChange();
     }
   }
 }

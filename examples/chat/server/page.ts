@@ -23,7 +23,7 @@ export async function servePage(): Promise<RequestListener> {
     ["/main.js", { type: "text/javascript", body: outputFiles[0]!.contents }],
   ]);
   return ({ url = "" }, response) => {
-    const file = files.get(url);
+    const file = files.get(url.split("?", 1)[0]!);
     if (file === undefined) response.writeHead(404).end("not found\n");
     else response.writeHead(200, { ...headers, "content-type": file.type }).end(file.body);
   };
