@@ -8,12 +8,24 @@ export class FloodGuard {
   readonly #resetsMax: number;
   #controlFrames = 0;
   #resets = 0;
+  #hasSentSincePing = false;
 
   constructor(resetsMax: number) {
     this.#resetsMax = resetsMax;
   }
 
-  /** Counts PING, SETTINGS, PRIORITY, empty DATA, and refused streams. */
+  /** Called when the server sends a response, or a message of a stream. */
+  sent(): void {
+    this.#hasSentSincePing = true;
+  }
+
+  /** The first PING after a response is not counted. gRPC for Go sends one each time, to measure the bandwidth. */
+  ping(): void {
+    if (!this.#hasSentSincePing) this.controlFrame();
+    this.#hasSentSincePing = false;
+  }
+
+  /** Counts SETTINGS, PRIORITY, empty DATA, and refused streams. */
   controlFrame(): void {
     this.#controlFrames += 1;
     if (this.#controlFrames > controlFramesMax)

@@ -196,3 +196,26 @@ test("ignores late frames for any of many streams that it has reset", async () =
   expect(caller.goAways).toEqual([]);
   near.destroy();
 });
+
+test.each([
+  [1, []],
+  [2, [errorCodes.enhanceYourCalm]],
+])("a caller that sends %i PING after each response gets the errors %j", async (pings, codes) => {
+  const [near, far] = duplexPair();
+  const headers = encodeHeaders({ ":status": 200 });
+  new ServerConnection(far, {
+    limits,
+    accept: (stream) => ({ data() {}, end: () => stream.respond(headers, Buffer.from("a")), closed() {} }),
+    failed: () => {},
+  });
+  const caller = new RawCaller(near);
+  caller.begin(limits.streamWindowBytes);
+  for (let count = 0; count <= flood; count++) {
+    caller.frames.headers(frameFlags.endStream, 2 * count + 1, request);
+    for (let ping = 0; ping < pings; ping++) caller.frames.frame(frameTypes.ping, 0, 0, Buffer.alloc(8));
+  }
+  caller.flush();
+  await expect.poll(() => caller.goAways.length > 0 || caller.answers.size > flood).toBe(true);
+  expect(caller.goAways.map(({ code }) => code)).toEqual(codes);
+  near.destroy();
+});

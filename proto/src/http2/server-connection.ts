@@ -124,7 +124,8 @@ export class ServerConnection {
   };
 
   #control(type: number, flags: number, streamId: number, payload: Buffer): void {
-    this.#guard.controlFrame();
+    if (type === frameTypes.ping) this.#guard.ping();
+    else this.#guard.controlFrame();
     expectPlace(type, streamId);
     switch (type) {
       case frameTypes.settings:
@@ -297,6 +298,7 @@ export class ServerConnection {
 
   /** Sends the waiting data of a stream, as far as the caller and the socket accept it. */
   send(stream: ServerStream): void {
+    this.#guard.sent();
     this.#sender.send(stream);
     this.#output.flushSoon();
   }
