@@ -97,10 +97,15 @@ function revision(): string {
   return result.status === 0 ? result.stdout.trim() : "unknown";
 }
 
-/** buildah completes a name without a host to that of any stored image with the same ending, and replaces that image. */
+/**
+ * The name with a host. Without one, buildah replaces any stored image whose name has the same ending, and podman writes
+ * localhost/ into the archive, where no pod would find the image.
+ */
 function storedName(builder: Builder, image: string): string {
   const hasHost = /^(localhost|[^/]*[.:][^/]*)\//.test(image);
-  return builder === "buildah" && !hasHost ? `localhost/${image}` : image;
+  if (hasHost || builder === "docker") return image;
+  if (builder === "buildah") return `localhost/${image}`;
+  return image.includes("/") ? `docker.io/${image}` : `docker.io/library/${image}`;
 }
 
 function buildImage(builder: Builder, name: string, image: string, lmdb: string): void {
@@ -113,6 +118,8 @@ function buildImage(builder: Builder, name: string, image: string, lmdb: string)
     ...["--build-arg", `BASE_IMAGE=${baseImage}`],
     ...(name === "replica" ? ["--build-arg", `LMDB=${lmdb}`] : []),
     ...["--build-arg", `VERSION=${version}`, "--build-arg", `REVISION=${revision()}`],
+    // For a name without a host, `podman push` prefers an image at localhost/, which must not be an earlier build.
+    ...(builder === "podman" && storedName(builder, image) !== image ? ["--tag", `localhost/${image}`] : []),
     ...["--file", `${name}/Dockerfile`, "--tag", storedName(builder, image), "."],
   );
   if (code === 0) return;
@@ -129,7 +136,7 @@ function writeArchive(builder: Builder, image: string, file: string): void {
   rmSync(file, { force: true });
   if (builder === "buildah")
     run("buildah", "push", storedName(builder, image), `docker-archive:${file}:${image}`);
-  else run(builder, "save", "--output", file, image);
+  else run(builder, "save", "--output", file, storedName(builder, image));
 }
 
 const builder = options.builder ?? builders.find(isThere);
@@ -137,8 +144,7 @@ if (builder === undefined) {
   console.error(`none of ${builders.join(", ")} works here: install one of them`);
   process.exit(69);
 }
-// podman prefixes images without a registry with localhost/, under which no pod would find them.
-const registry = options.registry === "" && builder === "podman" ? "docker.io/library" : options.registry;
+const { registry } = options;
 const prefix = registry === "" ? "" : `${registry.replace(/\/$/, "")}/`;
 run("npm", "run", "build");
 const cpu = cpuOfImages(builder);

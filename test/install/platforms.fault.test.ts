@@ -119,6 +119,24 @@ it.each([
   }
 });
 
+it.each([
+  { registry: "", stored: "docker.io/library/" },
+  { registry: "team", stored: "docker.io/team/" },
+  { registry: "localhost:5000", stored: "localhost:5000/" },
+])("podman archives an image under the name that a node looks for: registry $registry", (given) => {
+  onTestFinished(() => rmSync(join(repositoryRoot, `replica/dist/lmdb-linux-${process.arch}.node`)));
+  writeFileSync(join(folder, "podman"), `#!/bin/sh\necho ${process.arch}\n`, { mode: 0o755 });
+  const flags = ["--builder", "podman", "--registry", given.registry, "--tag", "1", "--archives", folder];
+  const output = execFileSync(process.execPath, ["operator/scripts/image.ts", ...flags], {
+    cwd: repositoryRoot,
+    env: { ...process.env, PATH: pathWithDocker("amd64") },
+    encoding: "utf8",
+  });
+  expect(output).toContain(`--tag ${given.stored}rstore-replica:1 .`);
+  expect(output.includes("--tag localhost/")).toBe(given.stored.startsWith("docker.io/"));
+  expect(output).toContain(`--output ${folder}/rstore-replica.tar ${given.stored}rstore-replica:1`);
+});
+
 const notLinux = process.platform !== "linux" && "they need Linux";
 
 describe.skipIf(announced(notLinux))("the README names what the programs need of a system", () => {
