@@ -164,6 +164,7 @@ describe("a Kubernetes service account", () => {
       [{ aud: "other" }, 'it must be for the audience "rstore"'],
       [{ exp: "-1h" }, "it has expired"],
       [{ iss: "https://other.example" }, 'its issuer "https://other.example" is unknown'],
+      [{ iss: "kubernetes/serviceaccount" }, "it is from a Secret"],
     ] as const) {
       const message = expect.stringContaining(`the token is not accepted: ${why}`);
       await expect(refusal(claims)).rejects.toMatchObject({ reason: "unauthenticated", message });

@@ -16,6 +16,9 @@ import { type Login, ReplicaError } from "../runtime/replica-api.ts";
 /** The issuer in tokens of a login. */
 const OWN = "rstore";
 
+/** The issuer of the tokens that Kubernetes writes into Secrets. Storing this issuer would not make them valid. */
+const KUBERNETES_SECRETS = "kubernetes/serviceaccount";
+
 /** Deleting a user or changing the password ends its tokens at once, so they may live longer than a working day. */
 const TOKEN_TTL_MS = 24 * 60 * 60 * 1000;
 
@@ -82,6 +85,11 @@ export class Tokens {
       if (typeof iss !== "string") throw tokenRefused('its claim "iss" is missing or invalid');
       if (iss === OWN) return await verifyOwn(token, rules.tokenKey);
       const issuer = rules.issuer(iss);
+      if (issuer === undefined && iss === KUBERNETES_SECRETS) {
+        throw tokenRefused(
+          "it is from a Secret, and has no audience and no expiry; use a projected token, or `kubectl create token NAME --audience AUDIENCE`",
+        );
+      }
       if (issuer === undefined) throw tokenRefused(`its issuer ${shown(iss)} is unknown; ${ADVICE}`);
       return await this.#verifyForeign(token, issuer);
     } catch (thrown) {
