@@ -73,13 +73,16 @@ export function consoleMembers(
     const isSelf = id === identity.memberId;
     const text = formatId(id);
     const own = memberReport(reading.status, raft.term, raft.leader);
-    const observed = isSelf ? { report: own, silentSinceMs: undefined } : observationOf(text);
+    const observed = isSelf
+      ? { report: own, silentSinceMs: undefined, displaced: false }
+      : observationOf(text);
     return {
       id: text,
       name: (isSelf ? identity.name : named.get(id)) || text,
       kind: kindOf(raft, id),
       reach: isSelf ? "self" : reachOf(observed),
       silentSinceMs: observed?.silentSinceMs ?? null,
+      displaced: observed?.displaced ?? false,
       report: observed?.report ?? null,
       lag: null,
       progress: progressOf(raft, id),

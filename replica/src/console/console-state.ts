@@ -66,8 +66,10 @@ export interface ConsoleMember {
   readonly name: string;
   readonly kind: "voter" | "learner" | "outgoing" | "left";
   readonly reach: Reach;
-  /** The time since which the member has not answered; null if it answers or never did. */
+  /** The time of the first unanswered request; null if there is none. Members are asked only while the console is used. */
   readonly silentSinceMs: number | null;
+  /** Whether a replica with another id answers at the member's address, as after the loss of its disk. The member is "silent". */
+  readonly displaced: boolean;
   /** The member's last answer; null if it never answered. */
   readonly report: MemberReport | null;
   /** Committed entries that the member has not applied. */
@@ -79,6 +81,8 @@ export interface ConsoleMember {
 }
 
 export interface MemberReport {
+  /** The id in the answer of a peer. */
+  readonly memberId?: string;
   readonly role: string;
   readonly leaderId: string | null;
   readonly term: number;

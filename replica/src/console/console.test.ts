@@ -149,6 +149,20 @@ describe("Console", () => {
     expect(store).toMatchObject({ leaderId: "0000000000000001", commitIndex: 100, term: 4 });
   });
 
+  it("does not count the answer of another replica at a member's address", async () => {
+    const reaches = async (idAtC: string) => {
+      ask = async (url) => ({ ...sampleReport, memberId: url === "http://c" ? idAtC : "0000000000000002" });
+      seconds(1);
+      return (await stateSince("")).members.slice(1);
+    };
+    const answers = { reach: "answers", displaced: false };
+    expect(await reaches("0000000000000009")).toMatchObject([
+      answers,
+      { reach: "silent", displaced: true, report: null },
+    ]);
+    expect(await reaches("0000000000000003")).toMatchObject([answers, answers]);
+  });
+
   it("does not wait for a peer that does not answer", async () => {
     ask = () => new Promise(() => {});
     const asked = stateSince("");

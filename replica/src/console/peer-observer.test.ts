@@ -28,7 +28,11 @@ it("asks nobody without requests, and once for simultaneous requests", async () 
   await Promise.all(Array.from({ length: 50 }, () => observer.askAll([a, b])));
   for (let viewer = 0; viewer < 20; viewer++) await observer.askAll([a, b]);
   expect(asked).toEqual(["http://a", "http://b"]);
-  expect(observer.observation("a")).toEqual({ report: sampleReport, silentSinceMs: undefined });
+  expect(observer.observation("a")).toEqual({
+    report: sampleReport,
+    silentSinceMs: undefined,
+    displaced: false,
+  });
   nowMs += 1_000;
   await observer.askAll([a, b]);
   expect(asked).toHaveLength(4);
@@ -41,7 +45,11 @@ it("keeps the last answer of a peer that no longer answers, and the time since t
     nowMs += 1_000;
     await observer.askAll([a]);
   }
-  expect(observer.observation("a")).toEqual({ report: sampleReport, silentSinceMs: 11_000 });
+  expect(observer.observation("a")).toEqual({
+    report: sampleReport,
+    silentSinceMs: 11_000,
+    displaced: false,
+  });
   answer = async () => sampleReport;
   nowMs += 1_000;
   await observer.askAll([a]);

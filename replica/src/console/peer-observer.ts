@@ -11,6 +11,8 @@ export interface Observation {
   readonly report: MemberReport | undefined;
   /** The time since which the peer has not answered; undefined if it answers. */
   readonly silentSinceMs: number | undefined;
+  /** Whether a replica with another id answers at the peer's address. That is no answer of the peer. */
+  readonly displaced: boolean;
 }
 
 export interface PeerObserverParts {
@@ -28,6 +30,7 @@ interface Peer {
   peerUrl: string;
   report: MemberReport | undefined;
   silentSinceMs: number | undefined;
+  displaced: boolean;
   asking: boolean;
 }
 
@@ -52,7 +55,7 @@ export class PeerObserver {
     // A clock that was set back must not stop the rounds.
     if (nowMs >= this.#roundMs && nowMs - this.#roundMs < ROUND_MS) return this.#round;
     this.#roundMs = nowMs;
-    this.#round = Promise.all([...this.#peers.values()].map((peer) => this.#ask(peer)));
+    this.#round = Promise.all([...this.#peers].map(([id, peer]) => this.#ask(id, peer)));
     return this.#round;
   }
 
@@ -60,7 +63,7 @@ export class PeerObserver {
     const peer = this.#peers.get(id);
     if (peer === undefined || (peer.report === undefined && peer.silentSinceMs === undefined))
       return undefined;
-    return { report: peer.report, silentSinceMs: peer.silentSinceMs };
+    return { report: peer.report, silentSinceMs: peer.silentSinceMs, displaced: peer.displaced };
   }
 
   #keepOnly(peers: readonly PeerToAsk[]): void {
@@ -68,20 +71,27 @@ export class PeerObserver {
     for (const [id, peer] of this.#peers) if (wanted.get(id) !== peer.peerUrl) this.#peers.delete(id);
     for (const [id, peerUrl] of wanted) {
       if (this.#peers.has(id)) continue;
-      this.#peers.set(id, { peerUrl, report: undefined, silentSinceMs: undefined, asking: false });
+      this.#peers.set(id, {
+        peerUrl,
+        report: undefined,
+        silentSinceMs: undefined,
+        displaced: false,
+        asking: false,
+      });
     }
   }
 
-  async #ask(peer: Peer): Promise<void> {
+  async #ask(id: string, peer: Peer): Promise<void> {
     if (peer.asking) return;
     peer.asking = true;
-    try {
-      peer.report = await this.#parts.ask(peer.peerUrl, ASK_TIMEOUT_MS);
-      peer.silentSinceMs = undefined;
-    } catch {
+    const report = await this.#parts.ask(peer.peerUrl, ASK_TIMEOUT_MS).catch(() => undefined);
+    peer.asking = false;
+    peer.displaced = (report?.memberId ?? id) !== id;
+    if (report === undefined || peer.displaced) {
       peer.silentSinceMs ??= this.#parts.wallMs();
-    } finally {
-      peer.asking = false;
+    } else {
+      peer.report = report;
+      peer.silentSinceMs = undefined;
     }
   }
 }

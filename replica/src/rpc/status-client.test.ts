@@ -4,14 +4,15 @@ import { type ClientHttp2Stream, createServer, type ServerHttp2Session } from "n
 import type { AddressInfo } from "node:net";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { StatusClient } from "./status-client.ts";
 
 async function startPeer(): Promise<{ url: string; sessions: ServerHttp2Session[] }> {
   const sessions: ServerHttp2Session[] = [];
   const server = createServer(
     connectNodeAdapter({
-      routes: (router) => router.rpc(MaintenanceService.method.status, () => ({ lastIndex: 7n })),
+      routes: (router) =>
+        router.rpc(MaintenanceService.method.status, () => ({ header: { memberId: 9n }, lastIndex: 7n })),
     }),
   );
   server.on("session", (session) => sessions.push(session));
@@ -19,6 +20,23 @@ async function startPeer(): Promise<{ url: string; sessions: ServerHttp2Session[
   onTestFinished(() => void server.close());
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, sessions };
 }
+
+test("a report has the id of the replica that answered", async () => {
+  const peer = await startPeer();
+  const client = new StatusClient(undefined);
+  onTestFinished(() => client.close());
+  expect(await client.ask(peer.url, 10_000)).toMatchObject({ memberId: "0000000000000009" });
+});
+
+test("keeps the connections to peers that are asked at the same time", async () => {
+  const peers = await Promise.all([startPeer(), startPeer()]);
+  const client = new StatusClient(undefined);
+  onTestFinished(() => client.close());
+  const uptime = vi.spyOn(performance, "now").mockReturnValue(60_000);
+  onTestFinished(() => uptime.mockRestore());
+  for (let round = 0; round < 2; round++) await Promise.all(peers.map(({ url }) => client.ask(url, 10_000)));
+  expect(peers.map(({ sessions }) => sessions.length)).toEqual([1, 1]);
+});
 
 test("a request just after a peer has closed an idle connection does not end the process", async () => {
   const peer = await startPeer();

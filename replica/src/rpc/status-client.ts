@@ -71,7 +71,7 @@ export class StatusClient {
       sessionManager: session,
       readMaxBytes: ANSWER_MAX_BYTES,
     });
-    const made = { client: createClient(MaintenanceService, transport), session, usedMs: 0 };
+    const made = { client: createClient(MaintenanceService, transport), session, usedMs: performance.now() };
     this.#connections.set(peerUrl, made);
     return made;
   }
@@ -79,7 +79,9 @@ export class StatusClient {
 
 function reportFrom(status: StatusResponse): MemberReport {
   const leaderId = status.header?.leaderId ?? 0n;
+  const memberId = status.header?.memberId ?? 0n;
   return {
+    ...(memberId !== 0n && { memberId: formatId(memberId) }),
     role: roleFromWire(status.role),
     leaderId: leaderId === 0n ? null : formatId(leaderId),
     term: Number(status.header?.term ?? 0n),

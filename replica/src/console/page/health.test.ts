@@ -32,6 +32,17 @@ describe("judge", () => {
     });
   });
 
+  it("names the members at whose addresses other replicas answer", () => {
+    const lost = (at: number) => sampleMember(at, { ...silent, displaced: true });
+    expect(judge(withMembers(sampleMember(1), sampleMember(2), lost(3))).details).toContain(
+      "One more loss stops writes. Another replica answers in place of r3",
+    );
+    expect(judge(withMembers(sampleMember(1), lost(2), lost(3)))).toMatchObject({
+      headline: "No majority",
+      details: expect.stringContaining("Other replicas answer in place of r2 and r3"),
+    });
+  });
+
   it("a lost majority takes precedence over a missing leader, and that over other problems", () => {
     const store = { ...plain.store!, leaderId: null };
     const members = [sampleMember(1), sampleMember(2, silent), sampleMember(3, silent)];

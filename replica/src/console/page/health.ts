@@ -41,7 +41,7 @@ function quorumTrouble({ store, members, configuration }: ConsoleState): Verdict
     return {
       level: "bad",
       headline: "No majority",
-      details: `${who}Writes and linearizable reads wait until a majority of the voters answers.`,
+      details: `${who}Writes and linearizable reads wait until a majority of the voters answers.${displacedText(members)}`,
     };
   }
   if (store?.leaderId == null) {
@@ -72,7 +72,7 @@ function smallerTrouble(state: ConsoleState): Verdict | undefined {
     return {
       level: "warn",
       headline: `${listText(names)} ${does(names)} not answer`,
-      details: `${leads(state)} ${after}`,
+      details: `${leads(state)} ${after}${displacedText(members)}`,
     };
   }
   if (problems.size > 0) {
@@ -127,6 +127,14 @@ function isUp({ reach }: ConsoleMember): boolean {
 function leads({ store, members }: ConsoleState): string {
   const leader = members.find(({ id }) => id === store?.leaderId);
   return `${leader?.name ?? "A member that is not listed"} leads in term ${store?.term ?? 0}.`;
+}
+
+/** Explains why members whose processes seem to run count as silent. Empty, or a sentence after a space. */
+function displacedText(members: readonly ConsoleMember[]): string {
+  const names = members.filter(({ displaced, kind }) => displaced && kind !== "left").map(({ name }) => name);
+  if (names.length === 0) return "";
+  const who = names.length === 1 ? "Another replica answers" : "Other replicas answer";
+  return ` ${who} in place of ${listText(names)}, as after the loss of a disk.`;
 }
 
 function does(names: readonly string[]): string {

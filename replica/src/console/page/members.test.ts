@@ -20,8 +20,9 @@ it("describes states in words, not only by colours", () => {
   expect(state({})).toEqual({ level: "ok", text: "up" });
   expect(state({ reach: "silent", silentSinceMs: 88_000 })).toEqual({
     level: "bad",
-    text: "no answer for 12 s",
+    text: "no answer for 12 s or more",
   });
+  expect(state({ reach: "silent", displaced: true }).text).toBe("another replica has its address");
   expect(state({ reach: "unasked", report: null })).toEqual({ level: "unknown", text: "not asked yet" });
   expect(state({ lag: 5_000 })).toEqual({ level: "warn", text: "catching up" });
   expect(state({ report: { ...sampleReport, problems: ["the disk is full"] } }).text).toBe(

@@ -111,12 +111,14 @@ export function roleText({ kind, report, reach }: ConsoleMember, isLeader: boole
 }
 
 export function memberState(
-  { reach, silentSinceMs, progress, report, lag }: ConsoleMember,
+  { reach, displaced, silentSinceMs, progress, report, lag }: ConsoleMember,
   nowMs: number,
 ): { level: "ok" | "warn" | "bad" | "unknown"; text: string } {
   if (reach === "unasked") return { level: "unknown", text: "not asked yet" };
+  if (displaced) return { level: "bad", text: "another replica has its address" };
   if (reach === "silent") {
-    return { level: "bad", text: `no answer for ${durationText(nowMs - (silentSinceMs ?? nowMs))}` };
+    // The member may have failed long before the console was opened.
+    return { level: "bad", text: `no answer for ${durationText(nowMs - (silentSinceMs ?? nowMs))} or more` };
   }
   if (progress?.state === "snapshot") return { level: "warn", text: "receiving a snapshot" };
   const problems = report?.problems.length ?? 0;

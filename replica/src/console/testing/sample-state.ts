@@ -23,6 +23,7 @@ export function sampleMember(at: number, change: Partial<ConsoleMember> = {}): C
     kind: "voter",
     reach: at === 1 ? "self" : "answers",
     silentSinceMs: null,
+    displaced: false,
     report: sampleReport,
     lag: 0,
     progress: null,
