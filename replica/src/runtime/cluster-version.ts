@@ -130,7 +130,11 @@ export class ClusterVersion {
     if (this.inForce === FIRST_CLUSTER_VERSION) return;
     const { member, versions, clock, limits } = this.#parts;
     const isKnown = (): boolean => newcomers.every(({ memberId }) => versions.of(memberId) !== undefined);
-    for (const newcomer of newcomers) member.peers.called(newcomer);
+    for (const newcomer of newcomers) {
+      // A replica that was refused before may have been upgraded since.
+      if (!member.peers.isDialled(newcomer.memberId)) versions.disconnected(newcomer.memberId);
+      member.peers.called(newcomer);
+    }
     if (isKnown()) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const ended = versions.onHeard(() => {
@@ -144,10 +148,9 @@ export class ClusterVersion {
 
   /** Throws if a new member is known to lack the version in force. */
   refuseNewcomer(id: MemberId): void {
-    const { member, versions } = this.#parts;
+    const { versions } = this.#parts;
     const supported = versions.of(id)?.clusterVersionSupported;
     if (supported === undefined || supported >= this.inForce) return;
-    member.peers.forget(id);
     throw new ReplicaError("unsupported-version", unsupportedVersion(id, supported, this.inForce), {
       outcome: "not-applied",
       detail: { subject: "members", limit: supported },

@@ -19,6 +19,7 @@ function leaderThatApplied(appliedIndex: bigint, removed: ReadonlyMap<bigint, bi
     },
     awaitReplication: async () => {},
     clusterVersion: { askNewcomers: async () => {} },
+    peers: { forget() {} },
   } as unknown as Member;
 }
 

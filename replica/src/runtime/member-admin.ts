@@ -55,12 +55,13 @@ export async function changeMembership(
   options: CallOptions,
 ): Promise<{ configurationIndex: bigint }> {
   const { target } = change;
-  if (member.isLeader) await member.clusterVersion.askNewcomers(newcomersOf(member, target));
+  const asked = member.isLeader ? newcomersOf(member, target) : [];
+  if (member.isLeader) await member.clusterVersion.askNewcomers(asked);
   const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
   const { commit } = member.node.status();
   const lagRefusal = (): ReplicaError | undefined => catchUpRefusal(member.node.status(), voters, commit);
   await member.awaitReplication(() => lagRefusal() === undefined, options.deadlineMs);
-  const index = await member.onLoop(() => {
+  const propose = (): bigint => {
     if (!member.isLeader) throw member.notLeaderError();
     refuseUntilApplied(member);
     // Checks the index before the target: an outdated target may contain a member that was removed meanwhile.
@@ -82,6 +83,14 @@ export async function changeMembership(
     });
     if (!result.ok) throw changeRefusalError(result);
     return result.index;
+  };
+  const index = await member.onLoop(() => {
+    try {
+      return propose();
+    } catch (error) {
+      for (const { memberId } of asked) member.peers.forget(memberId);
+      throw error;
+    }
   });
   if (!(await member.awaitChange(index, options.deadlineMs))) {
     throw unknownOutcomeError("the membership change was not committed before the deadline");

@@ -65,6 +65,7 @@ export class MemberJobs {
     const { machine, time } = member;
     this.#housekeeping.tick(nowMs);
     this.#ownAddress.tick(nowMs);
+    if (member.readiness.isCaughtUp) member.snapshots.receiver.discardRemains();
     if (member.isLeader) time.leads(member.node.term);
     this.#expiry.tick(nowMs);
     // The clock must be read often to be correct, even if no deadline is near.

@@ -410,6 +410,7 @@ export class Member {
     this.readiness.leaderIs(this.#leaderContact);
     this.readiness.confirm();
     this.#waiters.check(nowMs);
+    this.proposals.dropOlderTerms(this.machine.appliedIndex, this.machine.applier.appliedTerm);
     this.writes.turnEnded(nowMs);
     this.watches.turnEnded();
     this.time.follow();

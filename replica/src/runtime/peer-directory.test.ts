@@ -57,3 +57,14 @@ test("a replica ends if it does not support the cluster version", () => {
   const { directory } = setUp(1);
   expect(() => directory.follow(configurationAt(2n, 2), 0)).toThrow("supports versions up to 1");
 });
+
+test("the records follow a configuration that another leader has written at the same index", () => {
+  const { directory, connected } = setUp();
+  const replaced = configurationAt(2n, 1);
+  directory.follow(replaced, 0);
+  const added = { id: 4n, name: "r4", peerUrl: "http://r4", clientUrl: "", joinedIndex: 2n };
+  const context = encodeMemberRecords([...directory.records, added], 1);
+  directory.follow({ index: 2n, configuration: { ...replaced.configuration, learners: [4n], context } }, 0);
+  expect(directory.record(4n)).toEqual(added);
+  expect(connected.at(-1)).toEqual([2n, 3n, 4n]);
+});

@@ -16,7 +16,8 @@ export class PeerDirectory {
   readonly #limits: RuntimeLimits;
   /** Undefined for a member that sends no entries. */
   readonly #versions: Pick<PeerVersions, "below" | "unknown"> | undefined;
-  #index: bigint | undefined;
+  /** Compared by identity, because another leader may replace an uncommitted configuration at the same index. */
+  #followed: IndexedConfiguration | undefined;
   #records: readonly MemberRecord[] = [];
   #leavers: readonly MemberId[] = [];
   #leaversUntilMs: number | undefined;
@@ -41,6 +42,10 @@ export class PeerDirectory {
 
   record(id: MemberId): MemberRecord | undefined {
     return this.#records.find((record) => record.id === id);
+  }
+
+  isDialled(id: MemberId): boolean {
+    return this.#callers.has(id) || this.record(id) !== undefined;
   }
 
   /** Called when a peer was admitted. */
@@ -73,10 +78,11 @@ export class PeerDirectory {
    * Call often. Acts only if the configuration changed, in which case it returns true, or if the time of leavers has
    * passed. Throws a FatalError if the configuration has a newer cluster version than this process supports.
    */
-  follow({ index, configuration }: IndexedConfiguration, nowMs: number): boolean {
-    const changed = index !== this.#index;
+  follow(inForce: IndexedConfiguration, nowMs: number): boolean {
+    const changed = inForce !== this.#followed;
     if (changed) {
-      this.#index = index;
+      this.#followed = inForce;
+      const { configuration } = inForce;
       this.#records = decodeMemberRecords(configuration.context);
       const staying = membersOf(configuration);
       this.#leavers = this.#records.map(({ id }) => id).filter((id) => !staying.includes(id));

@@ -173,6 +173,19 @@ describe("Proposals", () => {
     expect(await Promise.all(outcomes)).toEqual(expected);
   });
 
+  test("a newer term ends only proposals of older terms after the applied index (D9)", async () => {
+    const { queue, proposals } = setUp();
+    const proposeAt = (index: bigint, term: bigint) => {
+      const call = queue.add([put("a")], { deadlineMs: 100 });
+      proposals.proposeWaiting(() => ({ ok: true, index, term }));
+      return call.catch((error: ReplicaError) => error.outcome);
+    };
+    const calls = [proposeAt(5n, 1n), proposeAt(6n, 1n), proposeAt(7n, 2n)];
+    proposals.dropOlderTerms(5n, 2n);
+    proposals.close();
+    expect(await Promise.all(calls)).toEqual(["unknown", "not-applied", "unknown"]);
+  });
+
   test("a deadline before the proposal means not applied, after it unknown (D9)", async () => {
     const { queue, proposals } = setUp();
     const log = acceptingLog();

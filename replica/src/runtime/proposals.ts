@@ -57,6 +57,7 @@ export class Proposals {
   readonly #nowMs: () => number;
   readonly #metrics: RuntimeMetrics;
   #comparedIndex = 0n;
+  #appliedTerm = 0n;
 
   constructor(parts: ProposalsParts) {
     this.#parts = parts;
@@ -144,6 +145,23 @@ export class Proposals {
       const end = at + write.operations.length;
       this.#queue.answer(write, writes.length === 1 ? results : results.slice(at, end));
       at = end;
+    }
+  }
+
+  /**
+   * Terms never decrease along a log, so entries of older terms after the applied index can't be committed any more. Their
+   * writes wait for the next leader. An idle cluster might never reach their indexes.
+   */
+  dropOlderTerms(appliedIndex: bigint, appliedTerm: bigint): void {
+    if (appliedTerm === this.#appliedTerm) return;
+    this.#appliedTerm = appliedTerm;
+    for (const [index, proposed] of this.#proposed) {
+      // `skipped` handles entries that a snapshot covers, and `applied` those that share their index with a newer one.
+      if (index <= appliedIndex || proposed.some(({ term }) => term >= appliedTerm)) continue;
+      this.#proposed.delete(index);
+      for (const write of proposed.flatMap(({ writes }) => writes))
+        this.#queue.failed(write, replacedError());
+      this.#parts.stages?.settled(index);
     }
   }
 

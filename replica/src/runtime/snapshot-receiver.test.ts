@@ -60,6 +60,8 @@ class FakeSink implements SnapshotSink {
   }
 
   async abort(): Promise<void> {}
+
+  async discard(): Promise<void> {}
 }
 
 function createReceiver(
@@ -112,6 +114,29 @@ test("a snapshot that the core did not take makes room for the next one", async 
   receiver.releaseUnlessTaken();
   receiver.offered(offerAt(20n));
   await expect.poll(() => received).toEqual([10n, 20n]);
+});
+
+test("the removal of remains never overlaps with a transfer or an installation (A16)", async () => {
+  const { sink, receiver, received } = createReceiver(oneChunk);
+  const removal = Promise.withResolvers<void>();
+  let removals = 0;
+  sink.discard = () => {
+    removals += 1;
+    return removal.promise;
+  };
+  receiver.discardRemains();
+  receiver.offered(offerAt(10n));
+  await new Promise(setImmediate);
+  expect(sink.begun).toEqual([]);
+  removal.resolve();
+  await expect.poll(() => received).toEqual([10n]);
+  await expect.poll(() => receiver.progressing).toBe(false);
+  receiver.discardRemains();
+  expect(removals).toBe(1);
+  receiver.releaseUnlessTaken();
+  receiver.discardRemains();
+  receiver.discardRemains();
+  expect(removals).toBe(2);
 });
 
 /** The leader sends nothing of the snapshot at index 10. */

@@ -46,6 +46,8 @@ export class SnapshotReceiver {
   #taken = false;
   #lacksRoom = false;
   #stopped = false;
+  /** The removal of the remains of earlier transfers; undefined if there may be new remains. Never rejects. */
+  #discarded: Promise<void> | undefined;
 
   constructor(parts: SnapshotReceiverParts) {
     this.#parts = parts;
@@ -134,6 +136,16 @@ export class SnapshotReceiver {
     if (!this.#taken) this.release();
   }
 
+  /**
+   * Call often while the member needs no snapshot. It may have caught up from the log of another leader after a transfer
+   * was interrupted, and the received part may be as large as the store.
+   */
+  discardRemains(): void {
+    if (this.busy || this.#stopped) return;
+    // A failure costs only space. The next transfer or start tries again.
+    this.#discarded ??= this.#parts.sink.discard().catch(() => {});
+  }
+
   /** At most the current chunk is still written to disk. */
   stop(): void {
     this.#stopped = true;
@@ -145,6 +157,8 @@ export class SnapshotReceiver {
     const beganMs = clock.nowMs();
     const { index } = offer.snapshot;
     logger.record("snapshot.fetch", { from: formatId(offer.from), index, bytes: offer.sizeBytes });
+    if (this.#discarded !== undefined) await this.#discarded;
+    this.#discarded = undefined;
     if (!(await this.#fetchChunks(fetch))) {
       if (!this.#stopped) metrics.snapshotInstalls.labels({ result: "failed" }).increment();
       return;

@@ -170,6 +170,13 @@ export class SnapshotReceiver implements SnapshotSink {
     await receiving?.file.close();
   }
 
+  async discard(): Promise<void> {
+    await this.abort();
+    if (!(await this.#files.stat(this.#path))) return;
+    await this.#files.remove(this.#path);
+    await this.#files.remove(this.#descriptionPath);
+  }
+
   async #startOver(): Promise<void> {
     await this.abort();
     await this.#files.remove(this.#context.layout.incoming);

@@ -163,6 +163,8 @@ export interface SnapshotSink {
   /** Verifies the whole file. If it does not match the description, discards it and throws StorageError badSnapshot. */
   finish(): Promise<ReceivedSnapshot>;
   abort(): Promise<void>;
+  /** Removes what was received and not installed. */
+  discard(): Promise<void>;
 }
 
 export interface ReceivedSnapshot {
