@@ -34,6 +34,8 @@ const tolerations = ["not-ready", "unreachable"].map((taint) => ({
   tolerationSeconds: 30,
 }));
 
+const authorityAnnotation = "rstore.dev/authority";
+
 function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
@@ -64,13 +66,19 @@ export function backupAccount(store: Store): string {
  * One pod that follows the store. It has the image, the nodes, the priority and the user of the replicas.
  * @param replicas the template of the replicas' pods
  * @param authority the certificate that the pod reads at its start. Another one restarts it
+ * @param present supplies the authority if that is unknown. With an expired certificate, a new pod could not connect
  */
 export function buildBackupDeployment(
   store: Store,
   backup: NonNullable<Store["spec"]["backup"]>,
   { spec: replicas }: V1PodTemplateSpec,
   authority?: string,
+  present?: V1Deployment,
 ): V1Deployment {
+  const authorityHash =
+    authority === undefined
+      ? present?.spec?.template.metadata?.annotations?.[authorityAnnotation]
+      : hashOf(authority);
   const { place, env, container, volumes } = placeSettings(backup);
   const [replica] = replicas!.containers;
   const { everySeconds, fullEverySeconds, keepDays } = backup;
@@ -93,7 +101,7 @@ export function buildBackupDeployment(
           annotations: {
             "kubectl.kubernetes.io/default-container": "backup",
             ...store.spec.pod?.annotations,
-            ...(authority !== undefined && { "rstore.dev/authority": hashOf(authority) }),
+            ...(authorityHash !== undefined && { [authorityAnnotation]: authorityHash }),
           },
         },
         spec: {

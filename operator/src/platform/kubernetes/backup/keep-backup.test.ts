@@ -47,6 +47,7 @@ async function keep(
   seconds: number,
   memory?: BackupMemory,
   isResting = false,
+  authority?: string,
 ) {
   const store = storeFrom({ ...resource, spec });
   const status = new StatusWriter(client, resource);
@@ -59,6 +60,7 @@ async function keep(
     applied,
     status,
     template,
+    authority,
     isResting,
     nowMs,
     assertMayAct: () => {},
@@ -143,6 +145,17 @@ it("the pod calls a store with TLS by a token, and restarts when the authority c
   expect(sources).toContainEqual({ serviceAccountToken: { audience: "demo.shop", path: "token" } });
   expect(podWith("one").metadata).toEqual(metadata);
   expect(podWith("two").metadata).not.toEqual(metadata);
+});
+
+it("a restarted operator that does not know the authority leaves the pod running", async () => {
+  const podAfterRestart = async (authority?: string) => {
+    applied = new AppliedObjects();
+    await keep({ backup }, 0, undefined, false, authority);
+    return structuredClone((client.objects.get(deployment) as V1Deployment).spec!.template);
+  };
+  const pod = await podAfterRestart("one");
+  expect(await podAfterRestart()).toEqual(pod);
+  expect(await podAfterRestart("two")).not.toEqual(pod);
 });
 
 it("creates the backup pod without reading its Secret, and removes it with spec.backup", async () => {

@@ -125,20 +125,21 @@ async function keepObjects(
 ): Promise<readonly Finding[] | undefined> {
   const { client, store, status, operator, template, authority, assertMayAct } = parts;
   const { backup, networkPolicy } = store.spec;
-  const wanted: readonly KubernetesObject[] = [
-    buildBackupDeployment(store, backup!, template, authority),
-    ...(networkPolicy.enabled ? [buildBackupPolicy(store, operator)] : []),
-  ];
+  const kinds = networkPolicy.enabled ? [deploymentKind, policyKind] : [deploymentKind];
   if (status.current.backup === undefined) {
     assertMayAct();
     await status.write({ backup: {} });
   }
   return unlessRefused(async () => {
-    for (const object of wanted) {
-      const found = await client.read(refOf(store, object));
+    for (const kind of kinds) {
+      const found = await client.read(refOf(store, kind));
       const obstacle = obstacleFrom(store, found, backupObjectLabels(store));
       if (obstacle !== undefined) return [trouble("NameTaken", obstacle.message)];
-      if (object.kind === "Deployment") memory.refusal = refusalIn(found);
+      if (kind === deploymentKind) memory.refusal = refusalIn(found);
+      const object: KubernetesObject =
+        kind === deploymentKind
+          ? buildBackupDeployment(store, backup!, template, authority, found)
+          : buildBackupPolicy(store, operator);
       await assertMayTakeOver(client, store, found);
       assertMayAct();
       await applyOwn(parts, object, found);
