@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import {
   DELETE_STEP_MAX_KEYS,
   ENTRY_RESULT_MAX_BYTES,
+  TURN_CHANGE_BYTES,
   TURN_MAX_RECORDS,
   TXN_DELETE_MAX_KEYS,
   TXN_SCAN_MAX_KEYS,
@@ -624,6 +625,26 @@ describe("an entry of any operations", () => {
     expect(member.keys).toEqual([]);
     expect(Math.max(...sizes)).toBeLessThan(200_000);
     expect(sizes.length).toBeGreaterThan(1);
+  });
+
+  test("takes several turns if its puts keep large values, and gives the same state after a restart", () => {
+    const valueBytes = 1024 * 1024;
+    const puts = Array.from({ length: 20 }, () => put("k", "", { keepValue: true }));
+    const states = [true, false].map((restarts) => {
+      const member = new TestMember();
+      member.apply(put("k", "v".repeat(valueBytes)));
+      member.flush();
+      const entry = member.propose(puts);
+      expect(member.applier.applyStep(entry)).toBeUndefined();
+      expect(member.applier.overlayBytes).toBeLessThan(TURN_CHANGE_BYTES + valueBytes);
+      if (restarts) {
+        member.flush();
+        member.restart();
+      } else member.applier.apply([entry]);
+      return { hash: member.applier.stateHash, revision: member.applier.store.revision };
+    });
+    expect(states[0]).toMatchObject({ revision: 22n });
+    expect(states[1]).toEqual(states[0]);
   });
 
   test("gives the same state whether or not a batch ends before the delete of a role, also after a restart", () => {

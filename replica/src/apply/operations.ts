@@ -2,6 +2,7 @@ import {
   DELETE_MAX_KEYS,
   DELETE_STEP_MAX_KEYS,
   ENTRY_RESULT_MAX_BYTES,
+  TURN_CHANGE_BYTES,
   TURN_MAX_RECORDS,
   TURN_RESULT_BYTES,
   TURN_SCAN_KEYS,
@@ -45,6 +46,8 @@ export class Operations {
   #turnBytes = 0;
   /** The records of the next batch when this turn began. */
   #recordsBefore = 0;
+  /** The bytes of the next batch when this turn or this entry began. */
+  #bytesBefore = 0;
 
   constructor(store: Store, state: ClusterState, deleteStepMaxKeys = DELETE_STEP_MAX_KEYS) {
     this.#store = store;
@@ -63,18 +66,21 @@ export class Operations {
 
   /** Whether the next operation should wait for another turn. No result depends on it. */
   endsTurn(next: WriteOperation): boolean {
-    const { activeRecords } = this.#store.overlay;
+    const { activeRecords, activeBytes } = this.#store.overlay;
     // A new batch has begun if there are fewer.
     this.#recordsBefore = Math.min(this.#recordsBefore, activeRecords);
+    this.#bytesBefore = Math.min(this.#bytesBefore, activeBytes);
     const isLong =
       this.#endsBatchBefore(next) ||
       this.#scannedKeys >= TURN_SCAN_KEYS ||
       this.#turnBytes >= TURN_RESULT_BYTES ||
+      activeBytes - this.#bytesBefore >= TURN_CHANGE_BYTES ||
       activeRecords - this.#recordsBefore >= TURN_MAX_RECORDS;
     if (!isLong) return false;
     this.#scannedKeys = 0;
     this.#turnBytes = 0;
     this.#recordsBefore = activeRecords;
+    this.#bytesBefore = activeBytes;
     return true;
   }
 
@@ -93,6 +99,7 @@ export class Operations {
    */
   begin(results: readonly WriteResult[]): void {
     this.#returnedBytes = 0;
+    this.#bytesBefore = this.#store.overlay.activeBytes;
     for (const result of results) this.#count(result);
   }
 

@@ -70,6 +70,12 @@ export const TURN_RESULT_BYTES = 16 * 1024 * 1024;
  */
 export const TURN_MAX_RECORDS = 40_000;
 
+/**
+ * After an entry has added this many bytes to the overlay, its rest is applied in another turn. The size of the entry is no
+ * bound, because a put that keeps its value stores another copy of that value.
+ */
+export const TURN_CHANGE_BYTES = 16 * 1024 * 1024;
+
 /** Keys of a long range delete or a lease that are deleted in one turn. */
 export const DELETE_STEP_MAX_KEYS = 2048;
 
