@@ -124,6 +124,11 @@ export class Overlay implements KvReader {
     return this.#active.records;
   }
 
+  /** Events that were added to the next batch. */
+  get activeEvents(): number {
+    return this.#active.run.length;
+  }
+
   /** Whether the overlay is full. Then nothing may be applied until a batch was frozen and released. */
   get full(): boolean {
     const { isEnded, records } = this.#active;

@@ -105,7 +105,7 @@ export const limits = {
   deleteStepMaxKeys: DELETE_STEP_MAX_KEYS,
   /** Keys that one synchronous step of a range read, hash or compaction visits. */
   scanStepMaxKeys: 1000,
-  /** Records of compacted history that one flush removes. */
+  /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,
   /** While compacted history is being removed, the flush interval is at most this long. */
   removalFlushMaxMs: 200,

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { REPLICA } from "../apply/access-state.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { limits } from "./limits.ts";
@@ -41,6 +41,30 @@ test("each flush removes only a part of a long history, so that it does not take
   } finally {
     await close();
   }
+});
+
+test.each([
+  { writes: "many small", count: 2000, valueBytes: 1 },
+  { writes: "a few large", count: 2, valueBytes: limits.scanStepMaxBytes },
+])("compacted history is removed as fast as $writes writes add history", async ({ count, valueBytes }) => {
+  // Flushes remove nothing here, so the result does not depend on time.
+  const { member, close } = await openLoneMember({ limits: { flushMaxRemovals: 0 } });
+  onTestFinished(close);
+  const { machine, writes } = member;
+  const { store } = machine;
+  const options = { deadlineMs: soon(), forward: false };
+  const puts = Array.from({ length: count }, () => ({ ...anyPut(), value: Buffer.alloc(valueBytes) }));
+  await writes.write(puts, options);
+  await writes.write([{ type: "compact", revision: store.revision }], options);
+
+  const release = machine.holdHistory(() => {});
+  await writes.write(puts, options);
+  expect(store.overlay.event(2, 0)).toBeDefined();
+  release();
+
+  await writes.write(puts, options);
+  await expect.poll(() => store.compactionPending).toBe(false);
+  expect(store.overlay.event(count, 0)).toBeUndefined();
 });
 
 test("history that a backup still needs is removed when the disk is nearly full, and the backup fails", async () => {

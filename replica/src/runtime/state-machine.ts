@@ -39,6 +39,8 @@ export class StateMachine {
   readonly #historyHolds = new Set<{ readonly ended: () => void }>();
   /** Records of compacted history that the next flush may still remove. */
   #removalsLeft = 0;
+  /** The history that writes have added during a compaction, measured in steps of compaction that are still to run. */
+  #stepsOwed = 0;
 
   constructor(parts: StateMachineParts) {
     this.#parts = parts;
@@ -108,9 +110,13 @@ export class StateMachine {
     this.#historyHolds.clear();
   }
 
+  get #hasRemovableHistory(): boolean {
+    return this.store.compactionPending && this.#historyHolds.size === 0;
+  }
+
   /** Each removal may read a page that is not in memory, so a flush has few of them and doesn't take long. */
   get #removesHistory(): boolean {
-    return this.store.compactionPending && this.#historyHolds.size === 0 && this.#removalsLeft > 0;
+    return this.#hasRemovableHistory && this.#removalsLeft > 0;
   }
 
   canApply(): boolean {
@@ -122,7 +128,14 @@ export class StateMachine {
     const { clock, metrics, limits, log } = this.#parts;
     const startMs = clock.nowMs();
     const compactedBefore = this.store.compactedRevision;
+    const { overlay } = this.store;
+    const { activeEvents, activeBytes } = overlay;
     const applied = this.#applier.applyStep(entry);
+    if (this.#hasRemovableHistory) {
+      this.#stepsOwed +=
+        (overlay.activeEvents - activeEvents) / limits.scanStepMaxKeys +
+        (overlay.activeBytes - activeBytes) / limits.scanStepMaxBytes;
+    }
     if (this.store.compactedRevision !== compactedBefore) metrics.compactions.increment();
     const tookMs = clock.nowMs() - startMs;
     metrics.applyDuration.observe(tookMs / 1000);
@@ -149,7 +162,9 @@ export class StateMachine {
   /** Starts a flush if there are enough changes or they have waited long enough, and removes some compacted history. */
   tick(nowMs: number): void {
     const { flushBytes, limits } = this.#parts;
-    if (this.#flushing !== undefined || this.#paused) return;
+    if (this.#paused) return;
+    this.#keepUpWithWrites(nowMs);
+    if (this.#flushing !== undefined) return;
     if (this.#removesHistory) {
       const maxRecords = Math.min(limits.scanStepMaxKeys, this.#removalsLeft);
       this.#removalsLeft -= maxRecords;
@@ -160,6 +175,20 @@ export class StateMachine {
     // A full overlay stops applying, so it never reaches a larger `flushBytes`.
     const isEnough = this.store.overlay.activeBytes >= flushBytes() || this.#applier.overlayFull;
     if (isEnough || nowMs - this.#dirtySinceMs >= this.#waitMs) void this.#startFlush();
+  }
+
+  /**
+   * Removes as much compacted history as writes have added. Writes can exceed any fixed pace, and would then fill the store.
+   * This also runs during a flush, because under load one flush follows another.
+   */
+  #keepUpWithWrites(nowMs: number): void {
+    const { scanStepMaxKeys, scanStepMaxBytes } = this.#parts.limits;
+    while (this.#stepsOwed >= 1 && this.#hasRemovableHistory && !this.#applier.overlayFull) {
+      this.#stepsOwed -= 1;
+      this.store.compactStep({ maxRecords: scanStepMaxKeys, maxBytes: scanStepMaxBytes });
+      this.#dirtySinceMs ??= nowMs;
+    }
+    if (!this.#hasRemovableHistory) this.#stepsOwed = 0;
   }
 
   /** Writes everything to disk. No more is written until `reload`. */
