@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { systemFiles } from "../system/system-files.ts";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
@@ -37,4 +37,30 @@ it("flushes the folder once for all files that are removed together, because the
   await next.file.close();
   await maker.close();
   expect(failures).toEqual([]);
+});
+
+it("prepares a segment in parts, and writes the rest at once when a commit waits for it", async () => {
+  const mebibyte = 1024 * 1024;
+  const maxBytes = 8 * mebibyte;
+  const parts: number[] = [];
+  const taken = Promise.withResolvers<Segment>();
+  const open: typeof systemFiles.open = async (path, mode) => {
+    const file = await systemFiles.open(path, mode);
+    const write = file.write.bind(file);
+    file.write = (bytes, at) => {
+      if (parts.push(bytes.byteLength / mebibyte) === 2) taken.resolve(maker.take(1, maxBytes));
+      return write(bytes, at);
+    };
+    return file;
+  };
+  const files = { ...systemFiles, open };
+  const maker = new SegmentMaker({ files, folder, randomBytes, maxBytes, onFailure: taken.reject });
+  maker.prepare(1, maxBytes);
+  const { file, path } = await taken.promise;
+  await file.close();
+  expect(statSync(path).size).toBe(maxBytes);
+  expect(parts).toEqual([1, 1, 6]);
+  maker.prepare(2, maxBytes);
+  await maker.close();
+  expect(parts.slice(3)).toEqual(Array(8).fill(1));
 });

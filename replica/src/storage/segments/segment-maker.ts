@@ -61,6 +61,8 @@ export class SegmentMaker {
   /** Files that are to be removed by the next queued task. */
   readonly #unneeded: Segment[] = [];
   #readyBytes = 0;
+  /** Whether a commit waits for the next segment. */
+  #isAwaited = false;
   /**
    * The salt of the next segment. A retry uses the same salt, since after a crash there must not be two files with one
    * number.
@@ -104,8 +106,10 @@ export class SegmentMaker {
 
   /** Returns the segment that follows one of `afterBytes`. */
   async take(number: number, afterBytes: number): Promise<Segment> {
+    this.#isAwaited = true;
     const ready = await this.#next;
     const segment = ready ?? (await this.#enqueue(() => this.#make(number, afterBytes)));
+    this.#isAwaited = false;
     this.#next = undefined;
     this.#readyBytes = 0;
     this.#salt = undefined;
@@ -179,7 +183,7 @@ export class SegmentMaker {
     const { files, folder } = this.#options;
     const unfinished = join(folder, unfinishedName);
     try {
-      await writeZeros(files, unfinished, sizeBytes);
+      await writeZeros(files, unfinished, sizeBytes, () => this.#isAwaited);
     } catch (error) {
       await files.remove(unfinished);
       throw error;
@@ -194,14 +198,24 @@ export class SegmentMaker {
 /**
  * Writes real blocks, and flushes them in parts so that appends don't wait long. With `truncate` or `fallocate`, each
  * append would change the file's extents, which costs a journal commit of the file system.
+ *
+ * If the file is awaited, the rest is one part. Each part takes two turns of the event loop, which under heavy load add
+ * up to the time after which a disk counts as stalled.
  */
-async function writeZeros(files: FileSystem, path: string, sizeBytes: number): Promise<void> {
+async function writeZeros(
+  files: FileSystem,
+  path: string,
+  sizeBytes: number,
+  isAwaited: () => boolean,
+): Promise<void> {
   const file = await files.open(path, "w");
   try {
-    const zeros = Buffer.alloc(Math.min(zerosBytes, sizeBytes));
-    for (let at = 0; at < sizeBytes; at += zeros.byteLength) {
-      await file.write(zeros.subarray(0, Math.min(zeros.byteLength, sizeBytes - at)), at);
+    const zeros = Buffer.alloc(sizeBytes);
+    for (let at = 0; at < sizeBytes; ) {
+      const part = zeros.subarray(at, isAwaited() ? sizeBytes : at + zerosBytes);
+      await file.write(part, at);
       await file.sync();
+      at += part.byteLength;
     }
   } finally {
     await file.close();
