@@ -424,6 +424,8 @@ describe("the cluster", () => {
     expect(shown).toMatchObject({ code: 6, stderr: expect.stringContaining("use --only") });
     // The command may run in the right network already, where names don't resolve.
     expect(shown.stderr).toContain("check DNS and firewalls");
+    // Members that have all moved have no leader, so their list keeps the old addresses.
+    expect(shown.stderr).toContain("standalone.md#new-addresses");
     expect((await rstore(at("status", "--only"))).code).toBe(0);
   });
 

@@ -109,7 +109,7 @@ function missingMajorityText(all: readonly (ReplicaStatus | undefined)[]): strin
 function noneReached(context: CommandContext, asked: readonly string[]): CliError {
   const learned = asked.some((endpoint) => !context.endpoints.includes(endpoint));
   const advice =
-    "no member is reachable at the address that it advertises: check DNS and firewalls on this machine. From outside their network, such as through a port-forward, use --only to ask only the given endpoints";
+    "no member is reachable at the address that it advertises: check DNS and firewalls on this machine. From outside their network, such as through a port-forward, use --only to ask only the given endpoints. If all members have moved away from these addresses, see docs/guide/standalone.md#new-addresses";
   return new CliError(exitCodes.unavailable, learned ? advice : "");
 }
 
