@@ -85,6 +85,7 @@ describe("a loop that has received more than it has taken", () => {
         const events = keyValues.map((keyValue) => ({ keyValue }));
         yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
         yield { response: { case: "events", value: { id: 1, revision: 6n, events } } };
+        yield { response: { case: "progress", value: { id: 1, revision: 7n } } };
         await once(signal, "abort");
       },
     });
@@ -107,6 +108,16 @@ describe("a loop that has received more than it has taken", () => {
     ending.abort();
     expect(await failure(events.next())).toMatchObject({ reason: "canceled" });
     expect(watch.revision).toBe(5n);
+  });
+
+  test("gets no group of changes after an abort, and the watch's revision stays before the dropped group", async () => {
+    const ending = new AbortController();
+    const watch = (await busyClient()).watch({ prefix: "" }, { signal: ending.signal });
+    const groups = watch.changes();
+    await groups.next();
+    ending.abort();
+    expect(await failure(groups.next())).toMatchObject({ reason: "canceled" });
+    expect(watch.revision).toBe(6n);
   });
 
   test("ends without an error when the watch is disposed of", async () => {

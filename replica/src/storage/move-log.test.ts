@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { quotaError } from "@rstore/proto/testing/quota-error";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { FatalError } from "../errors.ts";
 import type { RaftLog } from "./raft-log.ts";
@@ -14,7 +15,7 @@ import {
   type TestOptions,
   temporaryFolder,
 } from "./testing/fixtures.ts";
-import { withFailingWrites } from "./testing/log-file-faults.ts";
+import { withFailingWrites, withLogFiles } from "./testing/log-file-faults.ts";
 import { runChild } from "./testing/run-child.ts";
 import type { DataDirectory } from "./types.ts";
 
@@ -208,6 +209,20 @@ describe("a disk without room for both logs", () => {
     await directory!.log.append({ hardState: undefined, entries: entriesOf(1501, 1502, 2) });
     await directory!.moveLog();
     expect(directory!.log.lastIndex()).toBe(1502n);
+  });
+
+  it("advises a look at the quota, which the free space does not show (B11)", async () => {
+    const fatal: FatalError[] = [];
+    const machine = withLogFiles((file) => {
+      file.write = () => Promise.reject(quotaError());
+    });
+    await seed(await open({ fatal, machine }), 10, 5);
+    await expect(directory!.moveLog()).rejects.toMatchObject({
+      code: "noSpace",
+      message: expect.stringMatching(/^the log is not moved: .*this user's quota$/),
+    });
+    expect(fatal).toEqual([]);
+    expect(existsSync(at("log"))).toBe(false);
   });
 });
 

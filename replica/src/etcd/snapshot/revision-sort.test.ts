@@ -1,8 +1,10 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { quotaError } from "@rstore/proto/testing/quota-error";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type RevisionRecord, RevisionSort } from "./revision-sort.ts";
 import { ScratchFile } from "./scratch-file.ts";
 
@@ -57,6 +59,18 @@ describe("the sorter of a snapshot", () => {
     expect(readdirSync(directory)).toEqual([]);
     await sort.close();
     await expect(all(sort, true)).rejects.toThrow("closed");
+  });
+
+  it("reports an exceeded quota as a lack of room", async () => {
+    const sort = new RevisionSort({ directory, reserveBytes: 0 }, 1000);
+    onTestFinished(() => sort.close());
+    await using handle = await open(directory);
+    using write = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "write");
+    write.mockRejectedValue(quotaError());
+    await expect(sort.add([record(5, 2000, 1)])).rejects.toMatchObject({
+      reason: "limit-exceeded",
+      message: expect.stringContaining("the disk has no room"),
+    });
   });
 
   it("refuses to fill the disk", async () => {
