@@ -28,3 +28,17 @@ test.each([
   await transfer(sender, receiver, description);
   expect((await receiver.incoming.finish()).snapshot.index).toBe(5n);
 });
+
+test("the log is kept if the folder of an installed snapshot can't be flushed (B9)", async () => {
+  const [sender, receiver] = [await open(at("sender")), await open(at("receiver"), { fatal: [] })];
+  await seed(sender, 5, 5);
+  await seed(receiver, 2, 2);
+  await transfer(sender, receiver, await sender.snapshots.create());
+  const received = await receiver.incoming.finish();
+  using flush = vi.spyOn(systemFiles, "syncFolder");
+  flush.mockImplementation(async (folder) => {
+    if (folder === at("receiver", "store")) throw Object.assign(new Error("EIO"), { code: "EIO" });
+  });
+  await expect(receiver.install(received)).rejects.toMatchObject({ reason: "diskFailed" });
+  expect(receiver.log.lastIndex()).toBe(2n);
+});

@@ -1,10 +1,13 @@
 import { spawnSync } from "node:child_process";
+import { constants, fstatSync, fsyncSync } from "node:fs";
 import { open, readdir, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
+import { useTestFolder } from "../testing/use-test-folder.ts";
 import { systemFiles } from "./system-files.ts";
 
+vi.mock("node:fs", { spy: true });
 vi.mock("node:fs/promises", { spy: true });
 
 test.each([
@@ -31,4 +34,42 @@ test("a durable write of a file fails if only a part of it is written", () => {
   // The limit cuts a write short, as a full disk does.
   const { stderr } = spawnSync("sh", ["-c", 'ulimit -f 1; exec "$@"', "sh", ...node], { encoding: "utf8" });
   expect(stderr).toContain("EFBIG");
+});
+
+// The page cache outlives a killed process, and the simulator replaces this module. So neither shows a missing flush.
+describe("durability after a power loss", () => {
+  const { at } = useTestFolder();
+
+  test("a log file is opened for synchronous writes", async () => {
+    await systemFiles.writeFile(at("segment"), "");
+    await (await systemFiles.openLogFile(at("segment"))).close();
+    const [, flags] = vi.mocked(open).mock.lastCall!;
+    expect(Number(flags) & constants.O_DSYNC).toBe(constants.O_DSYNC);
+  });
+
+  test("the flush of a file returns the disk's result", async () => {
+    await using handle = await open(at("file"), "w");
+    vi.spyOn(handle, "datasync").mockRejectedValue(new Error("EIO"));
+    vi.mocked(open).mockResolvedValueOnce(handle);
+    const file = await systemFiles.open(at("file"), "w");
+    await expect(file.sync()).rejects.toThrow("EIO");
+  });
+
+  test("the flush of a folder returns the disk's result", async () => {
+    await using handle = await open(at());
+    vi.spyOn(handle, "sync").mockRejectedValue(new Error("EIO"));
+    vi.mocked(open).mockResolvedValueOnce(handle);
+    await expect(systemFiles.syncFolder(at())).rejects.toThrow("EIO");
+  });
+
+  test("a durable write flushes the written file, and then its folder", () => {
+    const flushed: string[] = [];
+    using flush = vi.mocked(fsyncSync);
+    flush.mockImplementation((descriptor) => {
+      const found = fstatSync(descriptor);
+      flushed.push(found.isDirectory() ? "folder" : `${found.size} bytes`);
+    });
+    systemFiles.writeFileDurably(at("mark"), "text");
+    expect(flushed).toEqual(["4 bytes", "folder"]);
+  });
 });

@@ -33,19 +33,20 @@ it("two processes with the same id never write into one file", async () => {
   expect(readdirSync(target.name)).toHaveLength(1);
 });
 
-/** Lets the flush of every folder fail with this code. */
-async function failFlushOfFolders(code: string): Promise<void> {
+/** Lets the flush of every file, or of every folder, fail with this code. */
+async function failFlush(kind: "file" | "folder", code: string): Promise<void> {
   const handle = await open(tmpdir());
   await handle.close();
   const spy = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "sync");
   spy.mockImplementation(async function (this: FileHandle) {
-    if ((await this.stat()).isDirectory()) throw Object.assign(new Error(code), { code });
+    if ((await this.stat()).isDirectory() === (kind === "folder"))
+      throw Object.assign(new Error(code), { code });
   });
   onTestFinished(() => spy.mockRestore());
 }
 
 it("a share that has no flush for folders takes backups", async () => {
-  await failFlushOfFolders("EINVAL");
+  await failFlush("folder", "EINVAL");
   const target = targetForTest();
   const sink = await target.create(entry);
   await sink.write(Buffer.from("whole"));
@@ -54,9 +55,18 @@ it("a share that has no flush for folders takes backups", async () => {
 });
 
 it("a backup fails if the flush of its folder fails", async () => {
-  await failFlushOfFolders("EIO");
+  await failFlush("folder", "EIO");
   const sink = await targetForTest().create(entry);
   await expect(sink.commit()).rejects.toThrow("can't be written: EIO");
+});
+
+it("a backup is not listed if the flush of its file fails", async () => {
+  await failFlush("file", "EIO");
+  const target = targetForTest();
+  const sink = await target.create(entry);
+  await expect(sink.commit()).rejects.toThrow("can't be written: EIO");
+  expect(await target.list()).toEqual([]);
+  await sink.abort();
 });
 
 it("errors name the file", async () => {
