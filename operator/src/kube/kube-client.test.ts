@@ -1,6 +1,7 @@
 import { createServer } from "node:http";
 import { createSecureServer } from "node:http2";
 import { type AddressInfo, connect, createServer as createRelay, type Server, type Socket } from "node:net";
+import { text } from "node:stream/consumers";
 import { KubeConfig } from "@kubernetes/client-node";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -104,4 +105,37 @@ it("tokenIssuer returns the issuer and keys that the API server serves", async (
   const found = await client.tokenIssuer();
   expect(found.issuer).toBe("https://issuer");
   expect(JSON.parse(found.keys)).toEqual(keys);
+});
+
+/** A client whose server accepts and records every request. */
+async function recordedClient() {
+  const requests: { query: URLSearchParams; body: string }[] = [];
+  const server = createServer(async (request, response) => {
+    requests.push({ query: new URLSearchParams(request.url?.split("?")[1]), body: await text(request) });
+    const answer = request.url?.includes("/pods?")
+      ? JSON.stringify({ apiVersion: "v1", kind: "PodList", items: [] })
+      : podAt(request.url);
+    response.writeHead(200, { "content-type": "application/json" }).end(answer);
+  });
+  return { client: await clientOf(server), last: () => requests.at(-1)! };
+}
+
+it("a deletion sends its preconditions, so that a newer object of the same name stays", async () => {
+  const { client, last } = await recordedClient();
+  const preconditions = { uid: "old", resourceVersion: "7" };
+  await client.delete(pod, preconditions);
+  expect(JSON.parse(last().body)).toMatchObject({ preconditions });
+});
+
+it("an eviction sends the uid, so that a newer pod of the same name stays", async () => {
+  const { client, last } = await recordedClient();
+  await client.evict(pod, "old");
+  expect(JSON.parse(last().body)).toMatchObject({ deleteOptions: { preconditions: { uid: "old" } } });
+});
+
+it("a list sends its selectors", async () => {
+  const { client, last } = await recordedClient();
+  const selectors = { labelSelector: "name=rstore,instance=a", fieldSelector: "spec.nodeName=n" };
+  await client.list(pod, { namespace: "shop", ...selectors });
+  expect(Object.fromEntries(last().query)).toMatchObject(selectors);
 });
