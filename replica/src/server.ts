@@ -136,9 +136,9 @@ export async function startReplica(
   const requests = new RequestLog({ intake, log, slowRequestMs: config.slowRequestMs });
   const { allowedOrigins } = config;
   const port = { limits, metrics, listen, etcdListen, tls: tls.clients, requests, log, allowedOrigins };
-  const isFull = (): boolean => disk.report.state !== "ok";
   const guard = openGuard(replica, config, log);
-  const clientServer = await serveClients(guard, config, isFull, port);
+  const clientServer = await serveClients(guard, config, () => disk.report.state !== "ok", port);
+  replica.readPacer.unsentBytes = clientServer.unsentBytes;
   metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, tls, clock, transport }));
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);

@@ -14,7 +14,7 @@ import type {
 import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
 import { replicaErrorFromRefusal } from "../rpc/errors.ts";
-import { tracedRead } from "../rpc/traced-read.ts";
+import { pacedRead } from "../rpc/traced-read.ts";
 import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
 import { keyMaxBytes } from "../rpc/validate-request.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
@@ -106,7 +106,7 @@ export class KvCalls {
   ): Promise<T> {
     const { api } = this.#parts;
     const consistency = isSerializable ? "serializable" : "linearizable";
-    return tracedRead(api, { ...call, consistency, minRevision: 0n }, async (state) => {
+    return pacedRead(api, { ...call, consistency, minRevision: 0n }, async (state) => {
       for (;;) {
         const { revision } = api.answerState();
         try {

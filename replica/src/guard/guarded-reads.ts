@@ -61,6 +61,10 @@ export class GuardedReads implements StateReads {
     return this.#caller?.user;
   }
 
+  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T> {
+    return this.#replica.whenRoom(options, read);
+  }
+
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {
     if (this.#isGuarded) this.#check({ type: "read", start: key, end: undefined });
     return this.#replica.get(key, revision);

@@ -18,6 +18,8 @@ export class AdmittedRequest {
   receivedBytes = 0;
   /** All bytes held for the request: body, reserved bytes and response. */
   heldBytes = 0;
+  /** The part of `heldBytes` that is the response. */
+  responseBytes = 0;
   /** The sweep ends the request at this time, on the clock of `performance.now()`. */
   expiresMs: number;
   #left = false;
@@ -64,6 +66,7 @@ export class Admission {
   readonly #timeouts: AdmissionTimeouts;
   readonly #requests = new Set<AdmittedRequest>();
   #bytes = 0;
+  #responseBytes = 0;
   #idle: () => void = () => {};
 
   constructor(limits: RpcLimits, timeouts: AdmissionTimeouts) {
@@ -77,6 +80,10 @@ export class Admission {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get responseBytes(): number {
+    return this.#responseBytes;
   }
 
   /**
@@ -114,12 +121,13 @@ export class Admission {
 
   answered(request: AdmittedRequest, bytes: number): void {
     request.expiresMs = performance.now() + this.#timeouts.sendTimeoutMs;
-    this.#count(request, bytes);
+    this.#count(request, bytes, bytes);
   }
 
   leave(request: AdmittedRequest): void {
     this.#requests.delete(request);
     this.#bytes -= request.heldBytes;
+    this.#responseBytes -= request.responseBytes;
     if (this.#requests.size === 0) this.#idle();
   }
 
@@ -143,12 +151,14 @@ export class Admission {
     return ended;
   }
 
-  #count(request: AdmittedRequest, bytes: number): void {
+  #count(request: AdmittedRequest, bytes: number, responseBytes = 0): void {
     // Bytes that are added after a request has left, such as a response to a disconnected caller, would never be
     // subtracted.
     if (!this.#requests.has(request)) return;
     request.heldBytes += bytes;
     this.#bytes += bytes;
+    request.responseBytes += responseBytes;
+    this.#responseBytes += responseBytes;
   }
 }
 

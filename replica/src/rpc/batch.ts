@@ -30,7 +30,7 @@ import { operationErrorFromReplicaError, replicaErrorFromUnknown } from "./error
 import { type KvApi, previousTooLarge, readGet, readRange, takePrevious } from "./kv-results.ts";
 import { readTxn } from "./read-txn.ts";
 import { ResponseBudget } from "./response-budget.ts";
-import { tracedRead } from "./traced-read.ts";
+import { pacedRead } from "./traced-read.ts";
 import { isReadOnly, txnOperationFromRequest } from "./txn-operation.ts";
 import { txnResponseFromResult } from "./txn-results.ts";
 import { checkDelete, checkGet, checkPut, checkRange, invalidField } from "./validate-request.ts";
@@ -226,7 +226,7 @@ function txnResult(answer: () => TxnResponse): Result {
 async function readGroup(context: ReadContext, { options, reads }: ReadGroup): Promise<void> {
   const { api, budget, setResult } = context;
   try {
-    await tracedRead(api, options, (state) => {
+    await pacedRead(api, options, (state) => {
       context.revision ??= api.answerState().revision;
       for (const { index, operation } of reads) {
         if (operation.case === "get") setResult(index, getResult(state, operation.value, budget));

@@ -79,6 +79,8 @@ export interface ClientServer {
   readonly address: ListenAddress;
   /** The listening address of `etcdListen`, if it is set. */
   readonly etcdAddress: ListenAddress | undefined;
+  /** Bytes of the responses that callers have not received yet. */
+  readonly unsentBytes: () => number;
   /**
    * Accepts no new connections and requests, so that callers change to other replicas. Resolves when the requests in
    * progress are answered, or after `mostMs`.
@@ -97,6 +99,7 @@ export async function createClientServer(options: ClientServerOptions): Promise<
   const addresses = await server.listen();
   return {
     ...addresses,
+    unsentBytes: () => server.unsentBytes,
     leave: (mostMs) => server.leave(mostMs ?? leaveMostMs),
     close: (graceMs) => server.close(graceMs ?? defaultGraceMs),
   };
@@ -315,6 +318,10 @@ class Server {
    */
   get #resetsMax(): number {
     return Math.min(http2OptionMax, Math.max(maxConcurrentStreams, this.#options.limits.inflightMaxRequests));
+  }
+
+  get unsentBytes(): number {
+    return this.#admission.responseBytes;
   }
 
   #createPort(fast: readonly FastHandler[]): Http2Port {

@@ -160,6 +160,10 @@ export class FakeReplica implements ReplicaApi, StateReads {
     throw notFaked("steps of a range");
   }
 
+  whenRoom<T>(_options: CallOptions, read: () => T | Promise<T>): T | Promise<T> {
+    return read();
+  }
+
   planTxn(): never {
     throw notFaked("transactions");
   }

@@ -39,7 +39,7 @@ import { type KvApi, previousTooLarge, readGet, readRange, takePrevious } from "
 import { streamRange } from "./range-stream.ts";
 import { readTxn } from "./read-txn.ts";
 import { ResponseBudget } from "./response-budget.ts";
-import { tracedRead } from "./traced-read.ts";
+import { pacedRead } from "./traced-read.ts";
 import { isReadOnly, txnOperationFromRequest } from "./txn-operation.ts";
 import { txnResponseFromResult } from "./txn-results.ts";
 import {
@@ -97,13 +97,13 @@ export class KvCalls {
   async get(request: GetRequest, call: CallOptions): Promise<GetResponse> {
     refuse(checkGet(request));
     const options = readOptionsFromRequest(request, call);
-    return tracedRead(this.#api, options, (state) => readGet(state, request, this.#header()));
+    return pacedRead(this.#api, options, (state) => readGet(state, request, this.#header()));
   }
 
   async range(request: RangeRequest, call: CallOptions): Promise<RangeResponse> {
     refuse(checkRange(request));
     const budget = new ResponseBudget(this.#limits.responseMaxBytes);
-    return tracedRead(this.#api, readOptionsFromRequest(request, call), async (state) => {
+    return pacedRead(this.#api, readOptionsFromRequest(request, call), async (state) => {
       const header = this.#header();
       const response = await readRange(state, request, call.deadlineMs, budget);
       // Other calls may have written during the read.
@@ -130,7 +130,7 @@ export class KvCalls {
   #readTxn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
     const api = this.#api;
     const budget = new ResponseBudget(this.#limits.responseMaxBytes);
-    return tracedRead(api, readOptionsFromRequest(request, call), async (state) => {
+    return pacedRead(api, readOptionsFromRequest(request, call), async (state) => {
       const header = this.#header();
       const response = await readTxn({ api, state, budget, deadlineMs: call.deadlineMs }, request);
       return { ...response, header: { ...header, revision: response.revision } };

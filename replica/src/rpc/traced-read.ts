@@ -27,3 +27,12 @@ export function tracedRead<T>(
   );
   return answer;
 }
+
+/** A read whose response may be large. It waits if other reads take too much memory. */
+export function pacedRead<T>(
+  api: Pick<ReplicaApi, "read">,
+  options: ReadOptions,
+  now: (state: StateReads) => T | Promise<T>,
+): Promise<T> {
+  return tracedRead(api, options, (state) => state.whenRoom(options, () => now(state)));
+}

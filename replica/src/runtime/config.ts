@@ -154,7 +154,7 @@ export const configSchema = z.object({
     .default(600_000)
     .describe("TTL of a session that specifies none; it ends after this time without a write"),
   inflightMaxRequests: count.default(10_000).describe("most requests in progress"),
-  inflightMaxBytes: bytes.default(256 * MIB).describe("most bytes of requests in progress"),
+  inflightMaxBytes: bytes.default(256 * MIB).describe("most bytes of requests and responses in progress"),
   connectionsMax: count.default(10_000).describe("most client connections"),
   streamsMax: count.default(10_000).describe("most streaming calls, such as watches, on all connections"),
   watchesMax: count.default(100_000).describe("most watches on all streams"),

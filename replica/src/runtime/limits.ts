@@ -97,6 +97,12 @@ export const limits = {
   readRequestsMax: 8,
   /** Most reads that wait for a read index or for a revision. */
   readsWaitingMax: 100_000,
+  /** After reads of this many bytes, further reads wait for the next turn of the loop. */
+  readTurnMaxBytes: 4 * 1024 * 1024,
+  /** Reads wait while responses take this share of the bytes in progress. The rest is for writes and leases. */
+  readMemoryShare: 7 / 8,
+  /** Most range reads that collect keys over several turns at the same time. */
+  longRangesMax: 4,
   /** An entry that takes longer to apply is logged. */
   slowApplyMs: 100,
   /** Bytes of entries that are applied in one turn of the loop. */

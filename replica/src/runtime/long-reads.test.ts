@@ -1,11 +1,18 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { KeyValue, RangeQuery } from "../mvcc/types.ts";
 import { type Clock, systemClock } from "./clock.ts";
 import { limits } from "./limits.ts";
 import { LongReads } from "./long-reads.ts";
+import { ManualClock } from "./raft-loop-harness.ts";
+import { ReadPacer } from "./read-pacer.ts";
 import type { RangeRequest } from "./replica-api.ts";
+import type { StateMachine } from "./state-machine.ts";
+
+function longReads(clock: Clock): LongReads {
+  return new LongReads(clock, 1000, limits, new ReadPacer(clock, 1_000_000, limits));
+}
 
 /** A store with two keys, which returns one in each step. */
 function fakeStore(revision: bigint, compacted: bigint): Store {
@@ -51,7 +58,7 @@ async function rangeAcrossInstall(installed: Store, asked: RangeRequest) {
       }),
   };
   const deadlineMs = clock.nowMs() + 60_000;
-  const answer = await new LongReads(clock, 1000, limits).range(machine, asked, { deadlineMs });
+  const answer = await longReads(clock).range(machine, asked, { deadlineMs });
   return { revision: answer.revision, mods: answer.keyValues.map(({ modRevision }) => modRevision) };
 }
 
@@ -77,7 +84,7 @@ test("a page of an older revision reports more keys only if that revision has so
   put("a");
   const { revision } = store;
   put("b");
-  const reads = new LongReads(systemClock, 1000, limits);
+  const reads = longReads(systemClock);
   const page = (at: bigint | undefined) =>
     reads.range(
       { store },
@@ -97,11 +104,38 @@ test("during a delete of several turns, a page does not take a key that was dele
   store.openRevision();
   store.deleteFirst({ start: Buffer.from("x"), end: undefined }, 1);
   store.hideOpenRevision();
-  const reads = new LongReads(systemClock, 1000, limits);
+  const reads = longReads(systemClock);
   const page = await reads.range(
     { store },
     { ...request, limit: 1 },
     { deadlineMs: systemClock.nowMs() + 60_000 },
   );
   expect(page).toMatchObject({ count: 1, more: false });
+});
+
+test("only a few ranges go on after their first step, and those that fail make room for the others", async () => {
+  const store = fakeStore(5n, 0n);
+  const clock = new ManualClock();
+  const turns = vi.spyOn(clock, "soon");
+  const reads = longReads(clock);
+  const machine = { store };
+  const ranges = Array.from({ length: 3 * limits.longRangesMax }, () =>
+    reads.range(machine, { ...request, revision: 5n }, { deadlineMs: 1 }).catch(({ reason }) => reason),
+  );
+  await new Promise(setImmediate);
+  expect(turns).toHaveBeenCalledTimes(limits.longRangesMax);
+  machine.store = fakeStore(9n, 8n);
+  await clock.settle();
+  expect(new Set(await Promise.all(ranges))).toEqual(new Set(["compacted"]));
+});
+
+test.each([
+  [1, "allow more time"],
+  [2, "each of 2 compactions started the hash again"],
+])("a hash that %i compactions have delayed until its deadline says: %s", async (compactions, advice) => {
+  let steps = 0;
+  const step = () => (steps++ < compactions ? { reason: "compacted" } : undefined);
+  const machine = { store: { hash: () => ({ step }) } } as unknown as StateMachine;
+  const reads = longReads({ ...systemClock, nowMs: () => steps });
+  await expect(reads.hash(machine, undefined, { deadlineMs: 5 })).rejects.toThrow(advice);
 });

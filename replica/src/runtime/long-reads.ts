@@ -1,6 +1,7 @@
 import type { KeyRange, KeyValue, RevisionRefusal } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
+import type { ReadPacer } from "./read-pacer.ts";
 import {
   type CallOptions,
   type HashAnswer,
@@ -33,8 +34,10 @@ export class LongReads {
   readonly #clock: Clock;
   readonly #responseMaxBytes: number;
   readonly #limits: RuntimeLimits;
+  readonly #pacer: ReadPacer;
 
-  constructor(clock: Clock, responseMaxBytes: number, limits: RuntimeLimits) {
+  constructor(clock: Clock, responseMaxBytes: number, limits: RuntimeLimits, pacer: ReadPacer) {
+    this.#pacer = pacer;
     this.#limits = limits;
     this.#clock = clock;
     this.#responseMaxBytes = responseMaxBytes;
@@ -73,27 +76,35 @@ export class LongReads {
     let count = 0;
     let bytes = 0;
     let left: KeyRange | undefined = { start: request.start, end: request.end };
-    for (;;) {
-      const step = machine.store.rangeStep({
-        start: left.start,
-        end: left.end,
-        revision,
-        reverse: request.reverse,
-        keysOnly: request.keysOnly,
-        countOnly: request.countOnly,
-        maxKeys: Math.min(limit - count, this.#limits.scanStepMaxKeys),
-        maxBytes: this.#responseMaxBytes - bytes,
-      });
-      if ("reason" in step) return step;
-      for (const keyValue of step.keyValues) {
-        keyValues.push(keyValue);
-        bytes += keyValue.key.length + keyValue.value.length;
+    let heldBytes = 0;
+    let leave: (() => void) | undefined;
+    try {
+      for (;;) {
+        const step = machine.store.rangeStep({
+          start: left.start,
+          end: left.end,
+          revision,
+          reverse: request.reverse,
+          keysOnly: request.keysOnly,
+          countOnly: request.countOnly,
+          maxKeys: Math.min(limit - count, this.#limits.scanStepMaxKeys),
+          maxBytes: this.#responseMaxBytes - bytes,
+        });
+        if ("reason" in step) return step;
+        for (const keyValue of step.keyValues) {
+          keyValues.push(keyValue);
+          bytes += keyValue.key.length + keyValue.value.length;
+          heldBytes += this.#pacer.count(keyValue);
+        }
+        count += step.count;
+        left = step.next;
+        if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
+        if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
+        if (heldBytes > 0) leave ??= await this.#pacer.continueRange(heldBytes);
+        await this.#turn();
       }
-      count += step.count;
-      left = step.next;
-      if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
-      if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
-      await this.#turn();
+    } finally {
+      leave?.();
     }
     const more =
       left !== undefined && (await this.#isMore(machine, { ...request, ...left, revision }, options));
@@ -130,6 +141,7 @@ export class LongReads {
   async hash(machine: StateMachine, revision: bigint | undefined, options: CallOptions): Promise<HashAnswer> {
     let { appliedIndex, store } = machine;
     let hashing = store.hash(revision);
+    let compactions = 0;
     for (;;) {
       if (store !== machine.store) {
         ({ appliedIndex, store } = machine);
@@ -142,15 +154,11 @@ export class LongReads {
       });
       if (step !== undefined && "hash" in step) return { ...step, appliedIndex };
       if (step !== undefined) {
+        compactions++;
         appliedIndex = machine.appliedIndex;
         hashing = store.hash(revision);
       }
-      if (this.#clock.nowMs() >= options.deadlineMs) {
-        throw new ReplicaError(
-          "deadline-exceeded",
-          "the history was not hashed before the deadline: allow more time, and raise the replica's --request-max-timeout-ms if that is shorter",
-        );
-      }
+      if (this.#clock.nowMs() >= options.deadlineMs) throw hashExpiredError(compactions);
       await this.#turn();
     }
   }
@@ -171,6 +179,15 @@ export class LongReads {
   #turn(): Promise<void> {
     return new Promise((resolve) => this.#clock.soon(resolve));
   }
+}
+
+/** After two compactions it is certain that the hash takes longer than the time between them. */
+function hashExpiredError(compactions: number): ReplicaError {
+  const advice =
+    compactions < 2
+      ? "allow more time, and raise the replica's --request-max-timeout-ms if that is shorter"
+      : `each of ${compactions} compactions started the hash again; pause the writes or the compaction`;
+  return new ReplicaError("deadline-exceeded", `the history was not hashed before the deadline: ${advice}`);
 }
 
 function expiredError(): ReplicaError {

@@ -271,6 +271,8 @@ export interface HistoryCursor {
 export interface StateReads {
   /** The user whose rights limit the reads. Undefined without access control. */
   readonly user?: string | undefined;
+  /** Runs `read` when other reads leave enough memory, usually at once. After a wait it sees a newer state. */
+  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T>;
   /** Synchronous. An undefined `revision` stands for the newest. Throws ReplicaError compacted or future-revision. */
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined;
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer>;

@@ -20,6 +20,7 @@ import type { RuntimeLimits } from "./limits.ts";
 import { LocalLeases } from "./local-leases.ts";
 import { LongReads, revisionRefusalError } from "./long-reads.ts";
 import { changeMembership, listMembers, transferLeadership } from "./member-admin.ts";
+import { ReadPacer } from "./read-pacer.ts";
 import type { Cuts } from "./readiness.ts";
 import type {
   AccessReads,
@@ -44,6 +45,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "./replica-api.ts";
+import { ReplicaError } from "./replica-api.ts";
 import { replicaStatus } from "./replica-status.ts";
 import { LEAKING_STORE } from "./store-renewal.ts";
 import { writeUnrefused } from "./write-unrefused.ts";
@@ -67,6 +69,7 @@ interface ReplicaParts {
 
 /** Serves the RPC layer with the member that runs in this replica, if there is one. */
 export class Replica implements ReplicaApi, StateReads {
+  readonly readPacer: ReadPacer;
   readonly #parts: ReplicaParts;
   readonly #lifecycle: Lifecycle;
   readonly #longReads: LongReads;
@@ -75,7 +78,9 @@ export class Replica implements ReplicaApi, StateReads {
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
     this.#lifecycle = parts.lifecycle;
-    this.#longReads = new LongReads(parts.clock, parts.config.responseMaxBytes, parts.limits);
+    const { clock, config, limits } = parts;
+    this.readPacer = new ReadPacer(clock, config.inflightMaxBytes, limits);
+    this.#longReads = new LongReads(clock, config.responseMaxBytes, limits, this.readPacer);
   }
 
   /** Writes that are proposed and not answered yet. */
@@ -222,9 +227,20 @@ export class Replica implements ReplicaApi, StateReads {
     return this.#lifecycle.expectMember().read(options, () => now(this));
   }
 
+  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T> {
+    const member = this.#lifecycle.expectMember();
+    return this.readPacer.run(options.deadlineMs, () => {
+      // The read index is not valid for the empty store of a new member.
+      if (this.#lifecycle.expectMember() === member) return read();
+      throw new ReplicaError("not-ready", "this replica was reset while the read waited: use another one");
+    });
+  }
+
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {
     const answer = this.#lifecycle.expectMember().machine.store.get(key, revision);
-    if (answer !== undefined && "reason" in answer) throw revisionRefusalError(answer);
+    if (answer === undefined) return undefined;
+    if ("reason" in answer) throw revisionRefusalError(answer);
+    this.readPacer.count(answer);
     return answer;
   }
 
@@ -239,6 +255,7 @@ export class Replica implements ReplicaApi, StateReads {
   rangeStep(query: RangeQuery): RangeStep {
     const step = this.#lifecycle.expectMember().machine.store.rangeStep(query);
     if ("reason" in step) throw revisionRefusalError(step);
+    for (const keyValue of step.keyValues) this.readPacer.count(keyValue);
     return step;
   }
 

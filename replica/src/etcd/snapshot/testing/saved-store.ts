@@ -33,6 +33,7 @@ export async function openSavedStore(): Promise<SavedStore> {
   const api = replicaOf(lone);
   const snapshots = (changed: Partial<Answers> = {}): Snapshots => {
     const state: StateReads = {
+      whenRoom: (options, read) => api.whenRoom(options, read),
       get: (key, revision) => api.get(key, revision),
       range: (request, options) => api.range(request, options),
       rangeStep: (query) => api.rangeStep(query),
