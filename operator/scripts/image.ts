@@ -108,6 +108,14 @@ function storedName(builder: Builder, image: string): string {
   return image.includes("/") ? `docker.io/${image}` : `docker.io/library/${image}`;
 }
 
+/**
+ * For a name without a host, podman prefers an image at localhost/, so `podman push` could send an earlier build. An image
+ * without a registry is not pushed, and `podman save` must not find it at localhost/.
+ */
+function needsLocalName(builder: Builder, image: string): boolean {
+  return builder === "podman" && image.includes("/") && storedName(builder, image) !== image;
+}
+
 function buildImage(builder: Builder, name: string, image: string, lmdb: string): void {
   const { baseImage, platform, pull } = options;
   const code = exitCodeOf(
@@ -118,8 +126,7 @@ function buildImage(builder: Builder, name: string, image: string, lmdb: string)
     ...["--build-arg", `BASE_IMAGE=${baseImage}`],
     ...(name === "replica" ? ["--build-arg", `LMDB=${lmdb}`] : []),
     ...["--build-arg", `VERSION=${version}`, "--build-arg", `REVISION=${revision()}`],
-    // For a name without a host, `podman push` prefers an image at localhost/, which must not be an earlier build.
-    ...(builder === "podman" && storedName(builder, image) !== image ? ["--tag", `localhost/${image}`] : []),
+    ...(needsLocalName(builder, image) ? ["--tag", `localhost/${image}`] : []),
     ...["--file", `${name}/Dockerfile`, "--tag", storedName(builder, image), "."],
   );
   if (code === 0) return;

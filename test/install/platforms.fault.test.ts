@@ -133,7 +133,7 @@ it.each([
     encoding: "utf8",
   });
   expect(output).toContain(`--tag ${given.stored}rstore-replica:1 .`);
-  expect(output.includes("--tag localhost/")).toBe(given.stored.startsWith("docker.io/"));
+  expect(output.includes("--tag localhost/")).toBe(given.registry === "team");
   expect(output).toContain(`--output ${folder}/rstore-replica.tar ${given.stored}rstore-replica:1`);
 });
 
