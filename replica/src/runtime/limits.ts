@@ -113,6 +113,8 @@ export const limits = {
   scanStepMaxKeys: 1000,
   /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,
+  /** Disk space that the removal of one record may need at first, because the store copies each page that it changes. */
+  removalBytes: 4096,
   /** While compacted history is being removed, the flush interval is at most this long. */
   removalFlushMaxMs: 200,
   scanStepMaxBytes: 1024 * 1024,

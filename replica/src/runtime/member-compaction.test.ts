@@ -1,8 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
 import { REPLICA } from "../apply/access-state.ts";
+import type { DiskWatch } from "./disk-watch.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { limits } from "./limits.ts";
-import { anyPut, openLoneMember, soon } from "./lone-member-harness.ts";
+import { anyPut, healthyDisk, openLoneMember, soon } from "./lone-member-harness.ts";
 
 test("a leader proposes compactions according to the settings", async () => {
   const { member, close } = await openLoneMember({ config: { compactionKeepRevisions: 2 } });
@@ -65,6 +66,29 @@ test.each([
   await writes.write(puts, options);
   await expect.poll(() => store.compactionPending).toBe(false);
   expect(store.overlay.event(count, 0)).toBeUndefined();
+});
+
+test("a flush removes no more history than the disk has room for, however much is written (B11)", async () => {
+  const roomRemovals = 20;
+  const freeBytes = (roomRemovals * limits.removalBytes) / limits.flushDiskShare;
+  const disk = { ...healthyDisk, report: { ...healthyDisk.report, freeBytes } } as DiskWatch;
+  const { member, close } = await openLoneMember({
+    disk,
+    limits: { flushMaxRemovals: 0, scanStepMaxKeys: 1 },
+  });
+  onTestFinished(close);
+  const { machine, writes } = member;
+  const { store } = machine;
+  const options = { deadlineMs: soon(), forward: false };
+  const puts = Array.from({ length: 100 }, anyPut);
+  await writes.write(puts, options);
+  await writes.write([{ type: "compact", revision: store.revision }], options);
+  for (const flushes of [1, 2]) {
+    await machine.flush();
+    await writes.write(puts, options);
+    const removed = puts.filter((_, at) => store.overlay.event(at + 2, 0) === undefined);
+    expect(removed).toHaveLength(flushes * roomRemovals);
+  }
 });
 
 test("history that a backup still needs is removed when the disk is nearly full, and the backup fails", async () => {

@@ -152,9 +152,8 @@ export class Member {
     return new StateMachine({
       ...this.#parts,
       store: directory.store,
-      // A large value needs adjacent free pages. If the store has none, its file grows, so the disk must have room for
-      // the flush.
-      flushBytes: () => Math.min(config.flushBytes, disk.report.freeBytes * limits.flushDiskShare),
+      flushBytes: config.flushBytes,
+      flushRoomBytes: () => disk.report.freeBytes * limits.flushDiskShare,
       flushIntervalMs: config.flushIntervalMs,
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,

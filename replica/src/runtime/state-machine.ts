@@ -11,7 +11,9 @@ import type { RuntimeMetrics } from "./runtime-metrics.ts";
 interface StateMachineParts {
   readonly store: DurableStore;
   readonly clock: Clock;
-  readonly flushBytes: () => number;
+  readonly flushBytes: number;
+  /** The disk space that one flush may take. */
+  readonly flushRoomBytes: () => number;
   readonly flushIntervalMs: number;
   /** A slower flush is logged. */
   readonly slowFlushMs: number;
@@ -41,6 +43,8 @@ export class StateMachine {
   #removalsLeft = 0;
   /** The history that writes have added during a compaction, measured in steps of compaction that are still to run. */
   #stepsOwed = 0;
+  /** Records that these steps have added to the next flush. */
+  #extraRemovals = 0;
 
   constructor(parts: StateMachineParts) {
     this.#parts = parts;
@@ -161,7 +165,7 @@ export class StateMachine {
 
   /** Starts a flush if there are enough changes or they have waited long enough, and removes some compacted history. */
   tick(nowMs: number): void {
-    const { flushBytes, limits } = this.#parts;
+    const { flushBytes, flushRoomBytes, limits } = this.#parts;
     if (this.#paused) return;
     this.#keepUpWithWrites(nowMs);
     if (this.#flushing !== undefined) return;
@@ -172,8 +176,11 @@ export class StateMachine {
       this.#dirtySinceMs ??= nowMs;
     }
     if (this.#dirtySinceMs === undefined) return;
+    // A large value needs adjacent free pages. If the store has none, its file grows, so the disk must have room for
+    // the flush.
+    const enoughBytes = Math.min(flushBytes, flushRoomBytes());
     // A full overlay stops applying, so it never reaches a larger `flushBytes`.
-    const isEnough = this.store.overlay.activeBytes >= flushBytes() || this.#applier.overlayFull;
+    const isEnough = this.store.overlay.activeBytes >= enoughBytes || this.#applier.overlayFull;
     if (isEnough || nowMs - this.#dirtySinceMs >= this.#waitMs) void this.#startFlush();
   }
 
@@ -183,12 +190,21 @@ export class StateMachine {
    */
   #keepUpWithWrites(nowMs: number): void {
     const { scanStepMaxKeys, scanStepMaxBytes } = this.#parts.limits;
-    while (this.#stepsOwed >= 1 && this.#hasRemovableHistory && !this.#applier.overlayFull) {
+    while (this.#stepsOwed >= 1 && this.#mayKeepUp && !this.#applier.overlayFull) {
       this.#stepsOwed -= 1;
+      const { activeRecords } = this.store.overlay;
       this.store.compactStep({ maxRecords: scanStepMaxKeys, maxBytes: scanStepMaxBytes });
+      this.#extraRemovals += this.store.overlay.activeRecords - activeRecords;
       this.#dirtySinceMs ??= nowMs;
     }
-    if (!this.#hasRemovableHistory) this.#stepsOwed = 0;
+    if (!this.#mayKeepUp) this.#stepsOwed = 0;
+  }
+
+  /** Removals need space before they free any. So on a nearly full disk only the fixed pace remains (B11). */
+  get #mayKeepUp(): boolean {
+    const { flushRoomBytes, limits } = this.#parts;
+    const removals = limits.flushMaxRemovals + this.#extraRemovals;
+    return this.#hasRemovableHistory && removals * limits.removalBytes < flushRoomBytes();
   }
 
   /** Writes everything to disk. No more is written until `reload`. */
@@ -209,6 +225,7 @@ export class StateMachine {
     const applier = this.#applier;
     this.#dirtySinceMs = undefined;
     this.#removalsLeft = limits.flushMaxRemovals;
+    this.#extraRemovals = 0;
     const batch = applier.freeze();
     if (batch === undefined) return Promise.resolve();
     const startMs = clock.nowMs();
