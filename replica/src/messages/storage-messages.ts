@@ -131,7 +131,7 @@ export const storageMessages = defineMessages({
     repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
     meaning:
       "The disk has no room for the old and the new form of the log at once. The old form stays in use.",
-    action: "Enlarge the disk. The move is retried every minute.",
+    action: "Enlarge the disk or its quota. The move is retried every minute.",
   },
   "history.compacted": {
     level: "info",

@@ -23,11 +23,15 @@ export class ScratchFile {
 
   static async create(options: ScratchOptions): Promise<ScratchFile> {
     const { directory } = options;
-    await mkdir(directory, { recursive: true, mode: 0o700 });
     const path = join(directory, `scratch-${randomBytes(8).toString("hex")}`);
-    const file = await open(path, "wx+", 0o600);
-    await rm(path);
-    return new ScratchFile(options, file);
+    try {
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      const file = await open(path, "wx+", 0o600);
+      await rm(path);
+      return new ScratchFile(options, file);
+    } catch (cause) {
+      throw isFull(cause) ? noSpace(MIB, cause) : cause;
+    }
   }
 
   private constructor(options: ScratchOptions, file: FileHandle) {
@@ -84,6 +88,6 @@ export class ScratchFile {
 
 function noSpace(bytes: number, cause?: unknown): ReplicaError {
   const size = `${Math.ceil(bytes / MIB)} MiB or more`;
-  const message = `the disk has no room for the ${size} that a snapshot needs until it is sent: free some space, or take the snapshot from another member`;
+  const message = `the disk has no room for the ${size} that a snapshot needs until it is sent: free some space (check inodes and quota, too), or take the snapshot from another member`;
   return snapshotError(message, cause);
 }
