@@ -5,11 +5,14 @@ import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { expect, it, onTestFinished } from "vitest";
 import { useCluster } from "../cluster/use-cluster.ts";
 
-const inflightMaxBytes = 48_000_000;
+const inflightMaxBytes = 80_000_000;
 const value = Buffer.alloc(1_000_000);
 const key = Buffer.from("a");
-const reads = 80;
-const get = { case: "get", value: { key } };
+const reads = 100;
+/** Only the second operation of a batch or transaction has a large result. */
+const twoReads = (kind: string) =>
+  [Buffer.from("none"), key].map((key) => ({ case: kind, value: { key, rangeEnd: Buffer.from(`${key}0`) } }));
+const operations = twoReads("range").map((operation) => ({ operation }));
 
 const cluster = useCluster(1, { settings: { inflightMaxBytes } });
 
@@ -37,7 +40,9 @@ function call(
 it.each<[string, DescMethod, object]>([
   ["Get", KvService.method.get, { key }],
   ["Range", KvService.method.range, { key, rangeEnd: Buffer.from("b") }],
-  ["Batch", KvService.method.batch, { operations: [{ operation: get }] }],
+  ["Batch", KvService.method.batch, { operations }],
+  ["Txn", KvService.method.txn, { success: operations }],
+  ["etcd's Txn", KV.method.txn, { success: twoReads("requestRange").map((request) => ({ request })) }],
   ["etcd's Range", KV.method.range, { key, rangeEnd: Buffer.from("b") }],
 ])(
   "many calls of %s with large responses wait for memory, and leave room for writes",

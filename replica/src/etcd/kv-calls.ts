@@ -18,7 +18,7 @@ import { pacedRead } from "../rpc/traced-read.ts";
 import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
 import { keyMaxBytes } from "../rpc/validate-request.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
-import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
+import { type CallOptions, type PacedOptions, ReplicaError } from "../runtime/replica-api.ts";
 import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
 import { headerFrom } from "./convert.ts";
@@ -80,7 +80,7 @@ export class KvCalls {
 
   async #readingTxn(request: TxnRequest, operation: TxnOperation, call: CallOptions): Promise<TxnResponse> {
     const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
-    return this.#read(isSerializable, call, async (reader, revision) => {
+    return this.#read(isSerializable, { ...call, isComposite: true }, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const plan = reader.state.planTxn(operation);
       if ("reason" in plan) throw replicaErrorFromRefusal(plan);
@@ -101,7 +101,7 @@ export class KvCalls {
   /** Passes the newest revision to `run`. If this revision is compacted during the read, `run` starts again. */
   #read<T>(
     isSerializable: boolean,
-    call: CallOptions,
+    call: PacedOptions,
     run: (reader: RangeReader, revision: bigint) => Promise<T>,
   ): Promise<T> {
     const { api } = this.#parts;

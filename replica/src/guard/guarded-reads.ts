@@ -10,6 +10,7 @@ import type {
   CallOptions,
   HistoryCursor,
   LeaseReads,
+  PacedOptions,
   RangeAnswer,
   RangeRequest,
   ReplicaError,
@@ -61,7 +62,7 @@ export class GuardedReads implements StateReads {
     return this.#caller?.user;
   }
 
-  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T> {
+  whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
     return this.#replica.whenRoom(options, read);
   }
 

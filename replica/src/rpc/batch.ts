@@ -225,8 +225,9 @@ function txnResult(answer: () => TxnResponse): Result {
  */
 async function readGroup(context: ReadContext, { options, reads }: ReadGroup): Promise<void> {
   const { api, budget, setResult } = context;
+  const isComposite = reads.some(({ operation }) => operation.case !== "get");
   try {
-    await pacedRead(api, options, (state) => {
+    await pacedRead(api, { ...options, isComposite }, (state) => {
       context.revision ??= api.answerState().revision;
       for (const { index, operation } of reads) {
         if (operation.case === "get") setResult(index, getResult(state, operation.value, budget));

@@ -130,7 +130,7 @@ export class KvCalls {
   #readTxn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
     const api = this.#api;
     const budget = new ResponseBudget(this.#limits.responseMaxBytes);
-    return pacedRead(api, readOptionsFromRequest(request, call), async (state) => {
+    return pacedRead(api, { ...readOptionsFromRequest(request, call), isComposite: true }, async (state) => {
       const header = this.#header();
       const response = await readTxn({ api, state, budget, deadlineMs: call.deadlineMs }, request);
       return { ...response, header: { ...header, revision: response.revision } };

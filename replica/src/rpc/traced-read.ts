@@ -1,4 +1,4 @@
-import type { ReadOptions, ReplicaApi, StateReads } from "../runtime/replica-api.ts";
+import type { PacedOptions, ReadOptions, ReplicaApi, StateReads } from "../runtime/replica-api.ts";
 
 /**
  * Runs a read with a span. The span covers the wait until the local state can be read, which takes nearly all of the
@@ -31,7 +31,7 @@ export function tracedRead<T>(
 /** A read whose response may be large. It waits if other reads take too much memory. */
 export function pacedRead<T>(
   api: Pick<ReplicaApi, "read">,
-  options: ReadOptions,
+  options: ReadOptions & PacedOptions,
   now: (state: StateReads) => T | Promise<T>,
 ): Promise<T> {
   return tracedRead(api, options, (state) => state.whenRoom(options, () => now(state)));

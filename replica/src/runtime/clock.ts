@@ -6,6 +6,8 @@ export interface Clock extends TransportClock {
   wallMs(): number;
   /** Calls back once, after the available I/O has been handled. */
   soon(callback: () => void): void;
+  /** Calls back in this turn, when no promise callback is left to run. Without this method, use `soon`. */
+  afterPromises?(callback: () => void): void;
 }
 
 export const systemClock: Clock = {
@@ -16,4 +18,5 @@ export const systemClock: Clock = {
     return () => clearTimeout(timer);
   },
   soon: (callback) => void setImmediate(callback),
+  afterPromises: (callback) => queueMicrotask(() => process.nextTick(callback)),
 };

@@ -117,6 +117,7 @@ test("only a few ranges go on after their first step, and those that fail make r
   const store = fakeStore(5n, 0n);
   const clock = new ManualClock();
   const turns = vi.spyOn(clock, "soon");
+  const steps = vi.spyOn(store, "rangeStep");
   const reads = longReads(clock);
   const machine = { store };
   const ranges = Array.from({ length: 3 * limits.longRangesMax }, () =>
@@ -124,6 +125,7 @@ test("only a few ranges go on after their first step, and those that fail make r
   );
   await new Promise(setImmediate);
   expect(turns).toHaveBeenCalledTimes(limits.longRangesMax);
+  expect(steps.mock.lastCall?.[0].maxKeys, "a short step before a long wait").toBe(100);
   machine.store = fakeStore(9n, 8n);
   await clock.settle();
   expect(new Set(await Promise.all(ranges))).toEqual(new Set(["compacted"]));

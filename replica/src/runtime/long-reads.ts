@@ -29,6 +29,9 @@ export function revisionRefusalError(refusal: RevisionRefusal): ReplicaError {
 
 const REMOVAL_CHECK_MS = 10;
 
+/** Keys that a range reads before it joins a backlog. Whole steps of hundreds of ranges would leave no time to finish any. */
+const BACKLOG_STEP_MAX_KEYS = 100;
+
 /** Reads at one revision that take several turns of the loop. */
 export class LongReads {
   readonly #clock: Clock;
@@ -78,6 +81,10 @@ export class LongReads {
     let left: KeyRange | undefined = { start: request.start, end: request.end };
     let heldBytes = 0;
     let leave: (() => void) | undefined;
+    const { scanStepMaxKeys } = this.#limits;
+    const mayBeLong = limit > scanStepMaxKeys && !request.countOnly;
+    let stepMaxKeys: number =
+      mayBeLong && this.#pacer.hasRangeBacklog ? BACKLOG_STEP_MAX_KEYS : scanStepMaxKeys;
     try {
       for (;;) {
         const step = machine.store.rangeStep({
@@ -87,7 +94,7 @@ export class LongReads {
           reverse: request.reverse,
           keysOnly: request.keysOnly,
           countOnly: request.countOnly,
-          maxKeys: Math.min(limit - count, this.#limits.scanStepMaxKeys),
+          maxKeys: Math.min(limit - count, stepMaxKeys),
           maxBytes: this.#responseMaxBytes - bytes,
         });
         if ("reason" in step) return step;
@@ -100,7 +107,8 @@ export class LongReads {
         left = step.next;
         if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
         if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
-        if (heldBytes > 0) leave ??= await this.#pacer.continueRange(heldBytes);
+        if (heldBytes > 0) leave ??= await this.#pacer.continueRange(heldBytes, options.deadlineMs);
+        stepMaxKeys = scanStepMaxKeys;
         await this.#turn();
       }
     } finally {

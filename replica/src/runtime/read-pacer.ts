@@ -1,10 +1,13 @@
 import type { KeyValue } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
-import { ReplicaError } from "./replica-api.ts";
+import { type PacedOptions, ReplicaError } from "./replica-api.ts";
 
 /** Estimated memory of a key-value in addition to its bytes. */
 const KEY_VALUE_OVERHEAD_BYTES = 200;
+
+/** Most composite reads that begin before the bytes of their later operations are counted. */
+const UNCOUNTED_READS_MAX = 4;
 
 type PacerLimits = Pick<RuntimeLimits, "tickMs" | "readTurnMaxBytes" | "readMemoryShare" | "longRangesMax">;
 
@@ -12,6 +15,11 @@ interface WaitingRead {
   readonly deadlineMs: number;
   readonly begin: () => void;
   readonly reject: (error: ReplicaError) => void;
+}
+
+interface WaitingRange extends WaitingRead {
+  /** At this time, the range has waited for half of the time that it had left. */
+  readonly lateMs: number;
 }
 
 /**
@@ -30,8 +38,9 @@ export class ReadPacer {
   #turnBytes = 0;
   /** Bytes of the ranges that are not complete yet. */
   #heldBytes = 0;
+  #uncountedReads = 0;
   #longRanges = 0;
-  readonly #waitingRanges: (() => void)[] = [];
+  readonly #waitingRanges = new Set<WaitingRange>();
 
   constructor(clock: Clock, inflightMaxBytes: number, limits: PacerLimits) {
     this.#clock = clock;
@@ -40,15 +49,21 @@ export class ReadPacer {
   }
 
   /** Runs the read at once if there is room, otherwise later. Rejects with a ReplicaError at the deadline. */
-  run<T>(deadlineMs: number, read: () => T | Promise<T>): T | Promise<T> {
+  run<T>({ deadlineMs, isComposite = false }: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
     if (this.#waiting.size === 0) {
-      if (this.#hasRoom) return read();
-      this.#clock.soon(this.#nextTurn);
+      if (!this.#hasRoom) this.#clock.soon(this.#nextTurn);
+      else if (this.#uncountedReads >= UNCOUNTED_READS_MAX) this.#beginWhenCounted();
+      else return this.#begin(read, isComposite);
     }
     return new Promise<T>((resolve, reject) => {
-      const begin = (): void => resolve((async () => read())());
+      const begin = (): void => resolve((async () => this.#begin(read, isComposite))());
       this.#waiting.add({ deadlineMs, begin, reject });
     });
+  }
+
+  /** Whether more ranges wait than may go on at a time. */
+  get hasRangeBacklog(): boolean {
+    return this.#waitingRanges.size > this.#limits.longRangesMax;
   }
 
   /** Counts a key-value that was read. Returns its size in memory. */
@@ -60,18 +75,56 @@ export class ReadPacer {
 
   /**
    * Waits until a range that has read `heldBytes` may go on collecting keys in further turns. Few do so at a time, because
-   * each may grow to a whole response. Call the result when the range has ended.
+   * each may grow to a whole response. Call the result when the range has ended. Rejects with a ReplicaError after
+   * the deadline.
    */
-  async continueRange(heldBytes: number): Promise<() => void> {
+  async continueRange(heldBytes: number, deadlineMs: number): Promise<() => void> {
     this.#heldBytes += heldBytes;
     if (this.#longRanges < this.#limits.longRangesMax) this.#longRanges++;
-    else await new Promise<void>((resolve) => this.#waitingRanges.push(resolve));
+    else {
+      const lateMs = (this.#clock.nowMs() + deadlineMs) / 2;
+      try {
+        await new Promise<void>((begin, reject) =>
+          this.#waitingRanges.add({ deadlineMs, lateMs, begin, reject }),
+        );
+      } catch (thrown) {
+        this.#heldBytes -= heldBytes;
+        throw thrown;
+      }
+    }
     return () => {
       this.#heldBytes -= heldBytes;
-      const next = this.#waitingRanges.shift();
+      const next = this.#takeNextRange();
       if (next === undefined) this.#longRanges--;
-      else next();
+      else next.begin();
     };
+  }
+
+  /**
+   * Takes the oldest range that is not late, or else the newest. Under overload, the oldest of all is always close to its
+   * deadline, so no range would finish.
+   */
+  #takeNextRange(): WaitingRange | undefined {
+    const nowMs = this.#clock.nowMs();
+    let next: WaitingRange | undefined;
+    for (const range of this.#waitingRanges) {
+      if (range.deadlineMs <= nowMs) {
+        this.#waitingRanges.delete(range);
+        range.reject(expiredError());
+      } else if (next === undefined || next.lateMs <= nowMs) next = range;
+    }
+    if (next !== undefined) this.#waitingRanges.delete(next);
+    return next;
+  }
+
+  #begin<T>(read: () => T | Promise<T>, isComposite: boolean): T | Promise<T> {
+    if (isComposite) this.#uncountedReads++;
+    return read();
+  }
+
+  #beginWhenCounted(): void {
+    if (this.#clock.afterPromises === undefined) this.#clock.soon(this.#beginWaiting);
+    else this.#clock.afterPromises(this.#beginWaiting);
   }
 
   get #hasRoom(): boolean {
@@ -80,9 +133,18 @@ export class ReadPacer {
   }
 
   readonly #nextTurn = (): void => {
-    const nowMs = this.#clock.nowMs();
     this.#turnBytes = 0;
+    this.#beginWaiting();
+  };
+
+  readonly #beginWaiting = (): void => {
+    const nowMs = this.#clock.nowMs();
+    this.#uncountedReads = 0;
     for (const read of this.#waiting) {
+      if (this.#uncountedReads >= UNCOUNTED_READS_MAX) {
+        this.#beginWhenCounted();
+        return;
+      }
       if (read.deadlineMs <= nowMs) read.reject(expiredError());
       else if (this.#hasRoom) read.begin();
       else continue;

@@ -67,6 +67,11 @@ export interface ReadOptions extends CallOptions {
   readonly minRevision: bigint;
 }
 
+export interface PacedOptions extends CallOptions {
+  /** Whether operations follow the first one in promise callbacks, as in a transaction. */
+  readonly isComposite?: boolean;
+}
+
 /** The fields of every response header. Cheap to create. */
 export interface AnswerState {
   readonly clusterId: bigint;
@@ -272,7 +277,7 @@ export interface StateReads {
   /** The user whose rights limit the reads. Undefined without access control. */
   readonly user?: string | undefined;
   /** Runs `read` when other reads leave enough memory, usually at once. After a wait it sees a newer state. */
-  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T>;
+  whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T>;
   /** Synchronous. An undefined `revision` stands for the newest. Throws ReplicaError compacted or future-revision. */
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined;
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer>;

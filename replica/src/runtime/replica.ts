@@ -32,6 +32,7 @@ import type {
   Invitation,
   LeaseReads,
   MemberListing,
+  PacedOptions,
   RangeAnswer,
   RangeRequest,
   ReadOptions,
@@ -227,9 +228,9 @@ export class Replica implements ReplicaApi, StateReads {
     return this.#lifecycle.expectMember().read(options, () => now(this));
   }
 
-  whenRoom<T>(options: CallOptions, read: () => T | Promise<T>): T | Promise<T> {
+  whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
     const member = this.#lifecycle.expectMember();
-    return this.readPacer.run(options.deadlineMs, () => {
+    return this.readPacer.run(options, () => {
       // The read index is not valid for the empty store of a new member.
       if (this.#lifecycle.expectMember() === member) return read();
       throw new ReplicaError("not-ready", "this replica was reset while the read waited: use another one");
