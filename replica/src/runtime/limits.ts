@@ -14,6 +14,11 @@ export const limits = {
   inflightMaxBytes: 16 * 1024 * 1024,
   /** Most bytes of entries that are proposed and not committed. */
   uncommittedMaxBytes: 64 * 1024 * 1024,
+  /**
+   * Further writes wait while this many bytes are proposed and not applied. The log can be faster than the store, and callers
+   * whose writes have timed out send new ones.
+   */
+  unappliedMaxBytes: 64 * 1024 * 1024,
   /** Most bytes of committed entries that are handed out at once. */
   committedMaxBytes: 4 * 1024 * 1024,
   /** Most read-index requests that wait on the leader. */

@@ -253,3 +253,22 @@ describe("Proposals", () => {
     expect(error.outcome).toBe("not-applied");
   });
 });
+
+test.each<[string, (proposals: Proposals, entry: Entry) => void]>([
+  ["applied", (proposals, entry) => proposals.applied(entry, resultsOf(entry))],
+  ["covered by a snapshot", (proposals, entry) => proposals.skipped(entry.index)],
+  ["of a past term", (proposals) => proposals.dropOlderTerms(0n, 2n)],
+])("writes that have timed out hold back further proposals until they are %s", async (_, end) => {
+  const { queue, proposals } = setUp({ limits: { ...limits, unappliedMaxBytes: 1000 } });
+  const { entries, propose } = acceptingLog();
+  const first = failure(queue.add([put("a", 1000)], { deadlineMs: 1 }));
+  proposals.proposeWaiting(propose);
+  proposals.expire(1);
+  await first;
+  void queue.add([put("b")], { deadlineMs: 2 });
+  proposals.proposeWaiting(propose);
+  expect(entries).toHaveLength(1);
+  end(proposals, entries[0]!);
+  proposals.proposeWaiting(propose);
+  expect(entries).toHaveLength(2);
+});

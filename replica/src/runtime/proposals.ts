@@ -56,6 +56,8 @@ export class Proposals {
   readonly #proposed = new Map<bigint, readonly ProposedEntry[]>();
   readonly #nowMs: () => number;
   readonly #metrics: RuntimeMetrics;
+  /** The size of all writes in `#proposed`. */
+  #proposedBytes = 0;
   #comparedIndex = 0n;
   #appliedTerm = 0n;
 
@@ -71,10 +73,10 @@ export class Proposals {
     return this.#queue.waiting + this.#proposed.size;
   }
 
-  /** Proposes the waiting writes in as few entries as possible. If the core has no room, the rest waits. */
+  /** Proposes the waiting writes in as few entries as possible. If there is no room, the rest waits. */
   proposeWaiting(propose: Propose): void {
     const queue = this.#queue;
-    while (queue.waiting > 0) {
+    while (queue.waiting > 0 && this.#proposedBytes < this.#parts.limits.unappliedMaxBytes) {
       const batch = queue.next(this.#parts.limits.entryTargetBytes);
       const writes = this.#withRoom(batch.writes);
       if (writes.length > 0 && !this.#propose(writes, propose)) return;
@@ -108,6 +110,7 @@ export class Proposals {
     if (stateHash !== undefined) this.#comparedIndex = stateHash.appliedIndex;
     const before = this.#proposed.get(result.index) ?? [];
     this.#proposed.set(result.index, [...before, { term: result.term, sinceMs: this.#nowMs(), writes }]);
+    this.#proposedBytes += sizeOf(writes);
     this.#metrics.entryOperations.observe(operations.length);
     this.#metrics.entryBytes.observe(data.length);
     for (const write of writes) write.traces = tracesOf(write.requests);
@@ -128,7 +131,7 @@ export class Proposals {
   applied(entry: Entry, results: readonly WriteResult[], startMs = 0): void {
     const proposed = this.#proposed.get(entry.index);
     if (proposed === undefined) return;
-    this.#proposed.delete(entry.index);
+    this.#remove(entry.index);
     for (const { term, sinceMs, writes } of proposed) {
       if (term === entry.term) {
         this.#metrics.commitDuration.observe((this.#nowMs() - sinceMs) / 1000);
@@ -137,6 +140,11 @@ export class Proposals {
       } else for (const write of writes) this.#queue.failed(write, replacedError());
     }
     this.#parts.stages?.settled(entry.index);
+  }
+
+  #remove(index: bigint): void {
+    for (const { writes } of this.#proposed.get(index)!) this.#proposedBytes -= sizeOf(writes);
+    this.#proposed.delete(index);
   }
 
   #answerAll(writes: readonly QueuedWrite[], results: readonly WriteResult[]): void {
@@ -158,7 +166,7 @@ export class Proposals {
     for (const [index, proposed] of this.#proposed) {
       // `skipped` handles entries that a snapshot covers, and `applied` those that share their index with a newer one.
       if (index <= appliedIndex || proposed.some(({ term }) => term >= appliedTerm)) continue;
-      this.#proposed.delete(index);
+      this.#remove(index);
       for (const write of proposed.flatMap(({ writes }) => writes))
         this.#queue.failed(write, replacedError());
       this.#parts.stages?.settled(index);
@@ -170,7 +178,7 @@ export class Proposals {
     this.#parts.stages?.skipped(throughIndex);
     for (const [index, proposed] of this.#proposed) {
       if (index > throughIndex) continue;
-      this.#proposed.delete(index);
+      this.#remove(index);
       for (const { writes } of proposed) {
         for (const write of writes) this.#queue.failed(write, unknownOutcomeError("the member fell behind"));
       }
@@ -197,6 +205,10 @@ export class Proposals {
     }
     this.#proposed.clear();
   }
+}
+
+function sizeOf(writes: readonly QueuedWrite[]): number {
+  return writes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function replacedError(): ReplicaError {
