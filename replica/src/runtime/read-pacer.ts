@@ -34,7 +34,7 @@ export class ReadPacer {
   readonly #limits: PacerLimits;
   readonly #maxBytes: number;
   readonly #waiting = new Set<WaitingRead>();
-  /** Bytes that were read since a read last had to wait for another turn. */
+  /** Bytes read in this turn, or more: the count is reset only when a read has to wait. */
   #turnBytes = 0;
   /** Bytes of the ranges that are not complete yet. */
   #heldBytes = 0;
