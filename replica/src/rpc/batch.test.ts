@@ -66,9 +66,9 @@ describe("Batch", () => {
       { name: "write", options: { deadlineMs, forward: true }, size: 2 },
     ]);
     expect(api.calls.filter((call) => call.name === "read").map((call) => call.options)).toEqual([
-      { consistency: "linearizable", minRevision: 0n, deadlineMs },
-      { consistency: "serializable", minRevision: 0n, deadlineMs },
-      { consistency: "linearizable", minRevision: 1n, deadlineMs },
+      { consistency: "linearizable", minRevision: 0n, deadlineMs, isComposite: true },
+      { consistency: "serializable", minRevision: 0n, deadlineMs, isComposite: false },
+      { consistency: "linearizable", minRevision: 1n, deadlineMs, isComposite: false },
     ]);
   });
 
