@@ -1,10 +1,5 @@
 import { AttemptError } from "./attempt-error.ts";
-
-/** Why a connection is closed for good. */
-export interface CloseCause {
-  readonly reason: "closed" | "unavailable";
-  readonly text: string;
-}
+import type { CloseCause } from "./transport.ts";
 
 export const clientClosed: CloseCause = { reason: "closed", text: "the client is closed" };
 

@@ -7,12 +7,12 @@ import {
 import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import { AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import { idText } from "./bytes.ts";
-import type { CloseCause } from "./close-cause.ts";
 import { encode } from "./encode.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { nextRequestId } from "./request-id.ts";
 import type {
   Channel,
+  CloseCause,
   Connect,
   LastRequest,
   ReplicaConnection,

@@ -1,6 +1,13 @@
-import { type CloseCause, clientClosed, closedError } from "./close-cause.ts";
+import { clientClosed, closedError } from "./close-cause.ts";
 import { type ConnectionOptions, defaultConnectionOptions, Session } from "./session.ts";
-import type { Connect, LastRequest, ReplicaConnection, StreamedAnswer, StreamOptions } from "./transport.ts";
+import type {
+  CloseCause,
+  Connect,
+  LastRequest,
+  ReplicaConnection,
+  StreamedAnswer,
+  StreamOptions,
+} from "./transport.ts";
 
 /** Streams stay open for a long time, so their connections are checked less often. */
 const streamPingIntervalMs = 1_000;

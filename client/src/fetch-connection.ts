@@ -5,12 +5,13 @@ import { Answer, settle } from "./answer.ts";
 import { anySignal } from "./any-signal.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
-import { type CloseCause, clientClosed, closedError } from "./close-cause.ts";
+import { clientClosed, closedError } from "./close-cause.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { pause } from "./pause.ts";
 import type {
   Channel,
+  CloseCause,
   Connect,
   LastRequest,
   ReplicaConnection,

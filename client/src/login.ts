@@ -2,13 +2,13 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 import { messageOf } from "@rstore/proto/words/is-error";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
-import type { CloseCause } from "./close-cause.ts";
 import { encode } from "./encode.ts";
 import { type LogIn, type Login, LoginRace, type OpenChannel } from "./login-race.ts";
 import { nextRequestId } from "./request-id.ts";
 import { serverTimeoutMs } from "./server-timeout.ts";
 import type {
   Channel,
+  CloseCause,
   Connect,
   LastRequest,
   ReplicaConnection,

@@ -1,5 +1,3 @@
-import type { CloseCause } from "./close-cause.ts";
-
 /** The metadata of a request. */
 export interface RequestOptions {
   readonly timeoutMs: number;
@@ -47,6 +45,12 @@ export interface LastRequest {
   readonly path: string;
   readonly body: Uint8Array;
   readonly authorization?: string;
+}
+
+/** Why a connection is closed for good. */
+export interface CloseCause {
+  readonly reason: "closed" | "unavailable";
+  readonly text: string;
 }
 
 /** The connection to one replica. It opens when a call needs it, and again after it was closed or did not answer. */
