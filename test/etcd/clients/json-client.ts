@@ -1,5 +1,7 @@
-import { on, once } from "node:events";
+import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
+import { connect } from "node:net";
+import { addAbortSignal } from "node:stream";
 
 export interface JsonKeyValue {
   readonly key: string;
@@ -28,7 +30,10 @@ export const text = (encoded: string): string => Buffer.from(encoded, "base64").
 
 /** Posts as lua-resty-etcd does: over HTTP/1.1, on connections that are used again, and without a content type. */
 export async function post(url: string, path: string, body: object): Promise<JsonAnswer> {
-  const answer = await send(url, path, body, AbortSignal.timeout(answerMaxMs));
+  const signal = AbortSignal.timeout(answerMaxMs);
+  const sent = request(`${url}/v3/${path}`, { method: "POST", agent, signal });
+  sent.end(JSON.stringify(body));
+  const [answer] = (await once(sent, "response")) as [IncomingMessage];
   const parts = await answer.toArray();
   const json = Buffer.concat(parts).toString();
   if (answer.statusCode !== 200) throw new Error(`${answer.statusCode} ${json}`);
@@ -40,16 +45,33 @@ export async function post(url: string, path: string, body: object): Promise<Jso
  * be one message.
  */
 export async function* watch(url: string, create: object, signal: AbortSignal): AsyncGenerator<WatchMessage> {
-  const answer = await send(url, "watch", { create_request: create }, signal);
-  // A stream's own iterator would join the chunks that are there.
-  for await (const [chunk] of on(answer, "data", { close: ["close"], signal })) {
-    yield JSON.parse(chunk.toString());
-  }
+  const { host, hostname, port } = new URL(url);
+  const body = JSON.stringify({ create_request: create });
+  const socket = addAbortSignal(signal, connect(Number(port), hostname));
+  socket.write(`POST /v3/watch HTTP/1.1\r\nhost: ${host}\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  for await (const chunk of chunksOf(socket.setEncoding("latin1"))) yield JSON.parse(chunk);
 }
 
-async function send(url: string, path: string, body: object, signal: AbortSignal): Promise<IncomingMessage> {
-  const sent = request(`${url}/v3/${path}`, { method: "POST", agent, signal });
-  sent.end(JSON.stringify(body));
-  const [answer] = await once(sent, "response");
-  return answer;
+/** The chunks of a response as they were sent. The client of node:http joins those that arrive together. */
+async function* chunksOf(socket: AsyncIterable<string>): AsyncGenerator<string> {
+  let rest = "";
+  let isInBody = false;
+  for await (const received of socket) {
+    rest += received;
+    if (!isInBody) {
+      const headersEnd = rest.indexOf("\r\n\r\n");
+      if (headersEnd < 0) continue;
+      if (!rest.startsWith("HTTP/1.1 200")) throw new Error(rest);
+      rest = rest.slice(headersEnd + 4);
+      isInBody = true;
+    }
+    while (rest.includes("\r\n")) {
+      const start = rest.indexOf("\r\n") + 2;
+      const end = start + Number.parseInt(rest, 16);
+      if (end === start) return;
+      if (rest.length < end + 2) break;
+      yield rest.slice(start, end);
+      rest = rest.slice(end + 2);
+    }
+  }
 }
