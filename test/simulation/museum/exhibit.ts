@@ -31,10 +31,11 @@ export async function exhibit(mutation: Mutation, limits: HuntLimits): Promise<E
 
 function huntFor(name: string, request: HuntRequest): Promise<Catch> {
   const flags = [...oneThread, "--import", mutatedSource];
-  const child = spawn(process.execPath, [...flags, hunt, JSON.stringify(request)], {
+  const child = spawn(process.execPath, [...flags, hunt], {
     env: { ...process.env, RSTORE_MUTATION: name },
-    stdio: ["ignore", "pipe", "pipe"],
   });
+  // The seeds may be too many for an argument. If the child does not read them, its exit code has the reason.
+  child.stdin.on("error", () => {}).end(JSON.stringify(request));
   let output = "";
   let errors = "";
   child.stdout.on("data", (chunk: Buffer) => {

@@ -1,8 +1,9 @@
 /**
  * Runs seeds until a property is violated, and reports it. The museum starts this program with a guard removed.
  *
- *   node --import ./mutated-source.ts hunt.ts <HuntRequest as JSON>
+ *   node --import ./mutated-source.ts hunt.ts < hunt-request.json
  */
+import { json } from "node:stream/consumers";
 import { drawPlan } from "../plan/draw-plan.ts";
 import type { Theme } from "../plan/themes.ts";
 import { runPlan } from "../run.ts";
@@ -31,7 +32,7 @@ export interface Catch {
   readonly seconds: number;
 }
 
-const request = JSON.parse(process.argv[2]!) as HuntRequest;
+const request = (await json(process.stdin)) as HuntRequest;
 console.log(JSON.stringify(await hunt(request)));
 process.exit(0);
 
