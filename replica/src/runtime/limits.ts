@@ -106,7 +106,7 @@ export const limits = {
   readTurnMaxBytes: 4 * 1024 * 1024,
   /** Reads wait while responses take this share of the bytes in progress. The rest is for writes and leases. */
   readMemoryShare: 7 / 8,
-  /** Most range reads that collect keys over several turns at the same time. */
+  /** Most long range reads that run at once. A read is long if it needs more than one turn of the loop. */
   longRangesMax: 4,
   /** An entry that takes longer to apply is logged. */
   slowApplyMs: 100,

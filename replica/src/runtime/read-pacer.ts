@@ -75,7 +75,7 @@ export class ReadPacer {
 
   /**
    * Waits until a range that has read `heldBytes` may go on collecting keys in further turns. Few do so at a time, because
-   * each may grow to a whole response. Call the result when the range has ended. Rejects with a ReplicaError after
+   * each may grow to a whole response. Call the returned function when the range has ended. Rejects with a ReplicaError after
    * the deadline.
    */
   async continueRange(heldBytes: number, deadlineMs: number): Promise<() => void> {

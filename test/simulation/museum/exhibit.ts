@@ -34,7 +34,7 @@ function huntFor(name: string, request: HuntRequest): Promise<Catch> {
   const child = spawn(process.execPath, [...flags, hunt], {
     env: { ...process.env, RSTORE_MUTATION: name },
   });
-  // The seeds may be too many for an argument. If the child does not read them, its exit code has the reason.
+  // The list of seeds can exceed the size limit of an argument. A failed write is ignored, because the child's exit is reported.
   child.stdin.on("error", () => {}).end(JSON.stringify(request));
   let output = "";
   let errors = "";
