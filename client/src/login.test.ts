@@ -32,6 +32,20 @@ async function timeOutLogin(connection: ReplicaConnection): Promise<void> {
   expect(failed.mock.calls).toMatchObject([[{ reason: "deadline-exceeded", applied: "no" }]]);
 }
 
+test.each([
+  ["two lines", "secret\nsecret"],
+  ["UTF-16", Buffer.from("secret", "utf16le").toString()],
+  ["typographic quotes", "“secret”"],
+])("a token in %s is refused before it is sent, and is read again for the next call", async (_, text) => {
+  const connection = connectionWith(vi.fn(async () => "\uFEFFgood\r\n").mockResolvedValueOnce(text));
+  await expect(authorizationOf(connection)).rejects.toMatchObject({
+    reason: "unauthenticated",
+    applied: "no",
+    message: expect.not.stringContaining(text),
+  });
+  expect(await authorizationOf(connection)).toBe("Bearer good");
+});
+
 test("a function for the secret that never returns is called again for the next login", async () => {
   const token = vi.fn(async () => "second").mockReturnValueOnce(new Promise(() => {}));
   const connection = connectionWith(token);

@@ -98,9 +98,9 @@ class Logins {
 
 async function logInWith(auth: Auth): Promise<LogIn> {
   if ("token" in auth) {
-    const token = await given(auth.token, "auth.token");
+    const token = checkedToken(await given(auth.token, "auth.token"));
     return async () => ({
-      authorization: `Bearer ${token.trim()}`,
+      authorization: `Bearer ${token}`,
       renewAtMs: performance.now() + tokenMaxAgeMs,
     });
   }
@@ -129,6 +129,15 @@ async function logInWith(auth: Auth): Promise<LogIn> {
       return { authorization: undefined, renewAtMs: performance.now() + tokenMaxAgeMs };
     }
   };
+}
+
+/** Both transports throw for a character that a header can't have, and the error of `fetch` shows the token. */
+function checkedToken(text: string): string {
+  const token = text.trim();
+  if (/^[\t\x20-\x7e\x80-\xff]*$/.test(token)) return token;
+  const message =
+    "auth.token contains a line break or another character that HTTP does not allow: give one token and nothing else";
+  throw new AttemptError("unauthenticated", message, { applied: "no" });
 }
 
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
