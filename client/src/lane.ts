@@ -214,7 +214,8 @@ export class Lane {
     for (const pending of batch) {
       // A write that may have been applied without a number is never sent again, so it does not reach this line.
       if (session !== undefined) pending.write ??= session.begin();
-      if (pending.write !== undefined) setRequestId(pending.operation, pending.write.requestId(nowMs));
+      // Without a session, this removes the number that an earlier attempt has released.
+      setRequestId(pending.operation, pending.write?.requestId(nowMs));
     }
   }
 

@@ -43,7 +43,7 @@ const putMaxBytes = 64 * 1024 * 1024;
 const operationOverheadBytes = 96;
 
 /** The number makes it safe to send the write again. */
-export function setRequestId({ operation }: Operation, requestId: RequestId): void {
+export function setRequestId({ operation }: Operation, requestId: RequestId | undefined): void {
   if (operation.case === "put" || operation.case === "delete" || operation.case === "txn") {
     operation.value.requestId = requestId;
   }

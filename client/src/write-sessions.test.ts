@@ -135,6 +135,55 @@ describe("sessions", () => {
     expect(requestIds(fake).at(-1)).toEqual([1n, 6n, 6n]);
   });
 
+  test("a write that is refused by an ended session is sent without a number if no session opens", async () => {
+    const fake = await replicaWithSessions();
+    const client = clientOf([fake]);
+    await client.put("a", "1");
+    fake.store.sessions.clear();
+    fake.store.hasSessions = false;
+    fake.hooks.operation = () => {
+      delete fake.hooks.operation;
+      return operationError(Reason.SESSION_NOT_FOUND, Outcome.NOT_APPLIED);
+    };
+    await client.put("a", "2");
+    expect(requestIds(fake)).toEqual([[1n, 1n, 1n], [1n, 2n, 2n], undefined]);
+  });
+
+  test("the write after a failed login has a session", async () => {
+    const fake = await replicaWithSessions();
+    const password = vi.fn<() => Promise<string>>().mockRejectedValue(new Error("no secret yet"));
+    const client = clientOf([fake], { auth: { user: "ada", password } });
+    const error = await failure(client.put("a", "1"));
+    expect(error).toMatchObject({ reason: "unauthenticated", outcome: "not-applied" });
+    password.mockResolvedValue("right");
+    await client.put("a", "1");
+    expect(requestIds(fake)).toEqual([[1n, 1n, 1n]]);
+  });
+
+  test("expired sessions do not count for the client's limit", async () => {
+    const fake = await replicaWithSessions();
+    fake.store.answersMax = 2;
+    const client = clientOf([fake], { inflightMaxRequests: 16, timeoutMs: 30_000 });
+    const stuck = Promise.withResolvers<undefined>();
+    const puts: Promise<unknown>[] = [];
+    for (let i = 0; i < 16; i++) {
+      const arrived = Promise.withResolvers<void>();
+      fake.hooks.batch = () => {
+        arrived.resolve();
+        return stuck.promise;
+      };
+      puts.push(client.put(`k${i}`, "1"));
+      await arrived.promise;
+    }
+    stuck.resolve(undefined);
+    await Promise.all(puts);
+    const now = performance.now.bind(performance);
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + 60_000);
+    onTestFinished(() => clock.mockRestore());
+    await client.put("later", "1");
+    expect(requestIds(fake).at(-1)).toEqual([17n, 1n, 1n]);
+  });
+
   test("are closed with the client, even if calls are in progress; these fail immediately", async () => {
     const fake = await replicaWithSessions();
     const client = clientOf([fake]);

@@ -143,6 +143,8 @@ export class WriteSessions {
    */
   opening(nowMs: number, deadlineMs: number): Promise<void> | undefined {
     if (this.current(nowMs) !== undefined) return undefined;
+    // An idle session without room is too old for writes, and must not keep a new one from opening.
+    if (this.#sessions.size >= sessionsMax) this.#forgetIdle();
     const isKnownToLack = this.#askAtMs > 0;
     if (nowMs < this.#askAtMs || this.#sessions.size >= sessionsMax) return undefined;
     this.#opening ??= this.#open(this.#attemptTimeoutMs(deadlineMs - nowMs)).finally(() => {
@@ -189,18 +191,23 @@ export class WriteSessions {
       const session = new WriteSession(await this.#ask(timeoutMs));
       this.#timeouts = 0;
       this.#askAtMs = 0;
-      // Removes sessions without writes in progress.
-      for (const old of this.#sessions) {
-        if (old.isIdle) this.#sessions.delete(old);
-      }
+      this.#forgetIdle();
       this.#sessions.add(session);
     } catch (thrown) {
       const error = attemptErrorFrom(thrown);
       if (error.reason === "deadline-exceeded") this.#timeouts++;
       // Writes do not wait for a new cluster version.
       const lacksVersion = error.facts.subject === "cluster version";
-      if ((passes(error) && !lacksVersion) || error.reason === "closed") throw error;
+      if (passes(error) && !lacksVersion) throw error;
+      // These errors do not show that the cluster refuses sessions.
+      if (error.reason === "closed" || error.reason === "unauthenticated") throw error;
       this.#askAtMs = performance.now() + askAgainMs;
+    }
+  }
+
+  #forgetIdle(): void {
+    for (const session of this.#sessions) {
+      if (session.isIdle) this.#sessions.delete(session);
     }
   }
 
