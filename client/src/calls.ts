@@ -27,7 +27,9 @@ const discoverIntervalMs = 30_000;
 const discoverSoonMs = 1_000;
 
 type Discover = (options?: Pick<CallOptions, "signal">) => Promise<unknown>;
-type LaneName = "writes" | "reads" | "serializable";
+type ReadLaneName = "reads" | "serializable";
+/** Reads with `minRevision` have their own lanes, because they may hold a request until their deadline. */
+type LaneName = "writes" | ReadLaneName | `${ReadLaneName}Waiting`;
 type Result = OperationResult["result"];
 type ResultOf<Case extends Result["case"]> =
   Extract<Result, { case: Case }> extends { value: infer Value } ? Value : never;
@@ -86,10 +88,13 @@ export class Calls {
     }
     this.leases = new Leases(this);
     const leader = (nowMs: number) => this.endpoints.forLeader(nowMs);
+    const any = (nowMs: number) => this.endpoints.any(nowMs);
     this.#lanes = {
       writes: this.#lane(leader, true),
       reads: this.#lane(leader, false),
-      serializable: this.#lane((nowMs) => this.endpoints.any(nowMs), false),
+      readsWaiting: this.#lane(leader, false),
+      serializable: this.#lane(any, false),
+      serializableWaiting: this.#lane(any, false),
     };
   }
 

@@ -105,6 +105,23 @@ describe("operations", () => {
 });
 
 describe("batching", () => {
+  test.each(["linearizable", "serializable"] as const)(
+    "a %s get that waits for its minRevision does not delay a get without one",
+    async (consistency) => {
+      const reached = Promise.withResolvers<undefined>();
+      const fake = await replica({
+        batch: ({ operations }) =>
+          operations.some(({ operation }) => operation.case === "get" && operation.value.minRevision > 0n)
+            ? reached.promise
+            : undefined,
+      });
+      const client = clientOf([fake], { inflightMaxRequests: 1, readAttemptTimeoutMs: 5_000 });
+      const waiting = client.get("a", { consistency, minRevision: 1n });
+      const other = client.get("b", { consistency }).then(() => reached.resolve(undefined));
+      await expect(Promise.all([waiting, other])).resolves.toBeDefined();
+    },
+  );
+
   test("a single call is sent immediately; calls of one turn share a request; the limits hold", async () => {
     const fake = await replica();
     const client = clientOf([fake], { batchMaxOperations: 10, inflightMaxRequests: 2 });

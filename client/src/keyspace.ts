@@ -90,7 +90,8 @@ export class Keyspace {
 
   async get(key: BytesLike, options: ReadOptions = {}): Promise<GetResult> {
     refuseNullOptions(options, "get");
-    const lane = options.consistency === "serializable" ? "serializable" : "reads";
+    const kind = options.consistency === "serializable" ? "serializable" : "reads";
+    const lane = options.minRevision ? (`${kind}Waiting` as const) : kind;
     const operation = getOperation(this.#scope.outer(key), options);
     const answer = await this.#calls.operate(lane, "get", operation, options);
     return getResult(answer.value, answer.header, this.#cut);
