@@ -8,6 +8,7 @@ import { BackupError } from "./backup-error.ts";
 import { Follower } from "./follow.ts";
 import { FollowState } from "./follow-state.ts";
 import { BackupWriter } from "./format/backup-writer.ts";
+import { planRestore } from "./plan-restore.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -33,7 +34,7 @@ class Source {
   async *readBackup({ afterRevision }: ReadBackupRequest) {
     const message = (part: Parameters<typeof create<typeof ReadBackupResponseSchema>>[1]) =>
       create(ReadBackupResponseSchema, part);
-    const { revision, leaderId } = this;
+    const { revision, leaderId, isCutOff } = this;
     const begin = { header: { clusterId: 0xc1n, leaderId }, afterRevision, revision: BigInt(revision) };
     yield message({
       part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now() + this.aheadMs) } },
@@ -55,7 +56,7 @@ class Source {
       packer.add(revision, 0, encodeContent({ ...life, key: Buffer.from("k"), value: Buffer.from("v") }));
       yield message({ part: { case: "changes", value: packer.take() } });
     }
-    if (!this.isCutOff) yield message({ part: { case: "end", value: { changes: BigInt(packer.count) } } });
+    if (!isCutOff) yield message({ part: { case: "end", value: { changes: BigInt(packer.count) } } });
   }
 }
 
@@ -132,9 +133,13 @@ async function follow(
     everyMs = 1,
     stallMs = 3_600_000,
     serializable = false,
+    copySource = source,
   } = {},
 ) {
-  const client = clientOf([await replica({ readBackup: (request) => source.readBackup(request) })]);
+  // One address leads to both members, as a Service does.
+  const readBackup = (request: ReadBackupRequest) =>
+    (request.afterRevision === 0n ? copySource : source).readBackup(request);
+  const client = clientOf([await replica({ readBackup })]);
   const ending = new AbortController();
   const said: string[] = [];
   const state = new FollowState();
@@ -176,6 +181,63 @@ it("answers of a member without a leader are a problem, and don't count as newer
   source.leaderId = 1n;
   source.revision = 11;
   await eventually(() => expect(state.report).toMatchObject({ revision: 11, problem: undefined }));
+});
+
+/** Follows two members. The full copy of `copySource` has begun, and ends when `endCopy` is called. */
+async function followTwoMembers(source: Source, copySource: Source) {
+  let endCopy = (): void => {};
+  copySource.copies = new Promise((resolve) => {
+    endCopy = resolve;
+  });
+  const target = new MemoryTarget();
+  const created = vi.spyOn(target, "create");
+  const { state } = await follow(source, 3_600_000, 0, { target, copySource, serializable: true });
+  await eventually(() => expect(created).toHaveBeenCalledWith(expect.objectContaining({ afterRevision: 0 })));
+  // The last answer that has begun is then that of an increment.
+  const { reads } = source;
+  await eventually(() => expect(source.reads).toBeGreaterThan(reads + 2));
+  return { target, state, endCopy };
+}
+
+it.each([
+  ["counts although the member of the increments", 1n, 0n, true],
+  ["does not count if only its own member", 0n, 1n, false],
+])("a full copy %s has no leader", async (_, copyLeaderId, leaderId, counts) => {
+  const source = Object.assign(new Source(), { leaderId });
+  const copySource = Object.assign(new Source(), { leaderId: copyLeaderId, revision: 12 });
+  const { state, endCopy } = await followTwoMembers(source, copySource);
+  const [copied, reached] = [vi.spyOn(state, "copied"), vi.spyOn(state, "reached")];
+  // No further increment succeeds, so only the copy can reach revision 12.
+  source.isCutOff = true;
+  const failed = vi.spyOn(state, "failed");
+  await eventually(() => expect(failed).toHaveBeenCalledWith(expect.stringContaining("ended the backup")));
+  endCopy();
+  await eventually(() => expect(copied).toHaveBeenCalled());
+  expect(reached.mock.calls.some(([{ revision }]) => revision === 12)).toBe(counts);
+});
+
+it.each([
+  ["behind", 8, ["0-8", "5-10", "10-13"]],
+  ["ahead", 12, ["0-12", "12-13"]],
+])("increments continue the full copy of a member that is %s", async (_, revision, names) => {
+  const source = new Source();
+  const { target, state, endCopy } = await followTwoMembers(
+    source,
+    Object.assign(new Source(), { revision }),
+  );
+  // Increments pause, so that none begins before the end of the copy and ends after it.
+  source.isCutOff = true;
+  await eventually(() => expect(state.report.problem).toContain("ended the backup"));
+  endCopy();
+  await eventually(() => expect(target.names).toContain(names[0]));
+  const { reads } = source;
+  await eventually(() => expect(source.reads).toBeGreaterThan(reads + 1));
+  Object.assign(source, { revision: 13, isCutOff: false });
+  await eventually(() => expect(state.report.revision).toBe(13));
+  expect(planRestore(target.entries, target.name)).toMatchObject({
+    files: names.map((name) => ({ name })),
+    gap: undefined,
+  });
 });
 
 it("increments continue while a full copy is written", async () => {
