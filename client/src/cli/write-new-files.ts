@@ -1,4 +1,5 @@
 import { closeSync, fsyncSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { flushName } from "./durable-folder.ts";
 
 export interface NewFile {
   readonly path: string;
@@ -10,7 +11,7 @@ export interface NewFile {
  * Writes and flushes all files or none, and never overwrites one. An empty file that a full disk has left would make the repeated
  * command fail.
  */
-export function writeNewFiles(files: readonly NewFile[]): void {
+export async function writeNewFiles(files: readonly NewFile[]): Promise<void> {
   const created: string[] = [];
   try {
     for (const { path, content, mode } of files) {
@@ -24,6 +25,7 @@ export function writeNewFiles(files: readonly NewFile[]): void {
     }
     // Flushes are slow, so they come last: another command that has seen a key waits only briefly for its certificate.
     for (const path of created) flush(path);
+    for (const path of created) await flushName(path);
   } catch (error) {
     for (const path of created) rmSync(path, { force: true });
     throw error;

@@ -17,3 +17,9 @@ test("the directory is flushed after the mark of a restore is set, and after it 
   await mark.remove();
   expect(durableNames).toEqual([]);
 });
+
+test("a restore flushes the names of all folders that it creates", async () => {
+  using flush = vi.spyOn(systemFiles, "syncFolder");
+  await RestoreMark.set(at("a/b"));
+  expect(flush.mock.calls.flat().sort()).toEqual([at(), at("a"), at("a/b")]);
+});

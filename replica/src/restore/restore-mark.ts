@@ -3,6 +3,7 @@ import { basename, join, relative } from "node:path";
 import { FatalError } from "../errors.ts";
 import { foreignFile } from "../storage/foreign-files.ts";
 import { layoutOf, unusable } from "../storage/layout.ts";
+import { makeDirectory } from "../storage/open-data-directory.ts";
 import { readSuperblock } from "../storage/superblock.ts";
 import { probeNames } from "../storage/system/shared-mappings.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
@@ -65,7 +66,7 @@ export async function belongsToMember(directory: string): Promise<boolean> {
 
 /** Leaves only the mark in the directory. */
 async function empty(directory: string): Promise<void> {
-  await systemMachine.files.makeFolder(directory);
+  await makeDirectory(systemMachine.files, directory);
   const names = (await readdir(directory)).filter((name) => name !== LOST_AND_FOUND);
   if (names.includes(NAME) && (await belongsToMember(directory))) {
     const message = `${directory} has a complete restore, which was interrupted at its end: start the replica on it. To restore another state, name an empty directory`;

@@ -44,7 +44,8 @@ export async function openDataDirectory(path: string, options: OpenOptions): Pro
   }
 }
 
-async function makeDirectory(files: FileSystem, path: string): Promise<void> {
+/** Creates a data directory and the missing folders above it, and flushes their names. */
+export async function makeDirectory(files: FileSystem, path: string): Promise<void> {
   try {
     const first = await files.makeFolder(path);
     for (let made = path; first !== undefined && made !== first; made = dirname(made)) {

@@ -11,6 +11,7 @@ import type { CliIo, CommandContext } from "../context.ts";
 import { openExport } from "../copy/export-file.ts";
 import { type ExportHead, endLine, headLine } from "../copy/key-line.ts";
 import { numberText } from "../copy/progress-bar.ts";
+import { makeDurableFolder } from "../durable-folder.ts";
 import { jsonFromKey, jsonFromKeyValue } from "../encoding.ts";
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
 import { json, table } from "../output.ts";
@@ -61,7 +62,7 @@ async function prepare(target: string): Promise<string> {
   const scratch = join(target, SCRATCH_NAME);
   let names: string[];
   try {
-    await mkdir(target, { recursive: true });
+    await makeDurableFolder(target);
     names = await readdir(target);
     if (names.every((name) => name === "lost+found")) {
       await mkdir(scratch, { mode: 0o700 });

@@ -4,11 +4,11 @@ import { isIP } from "node:net";
 import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { createAuthority, type Issued, issueCertificate } from "@rstore/proto/certificates/issue";
-import { makeFolder } from "@rstore/proto/program/make-folder";
 import { certificateOfKey, decodePem } from "@rstore/proto/program/pem-files";
 import { shellWord } from "@rstore/proto/program/shell-word";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
 import type { CliIo, CommandContext } from "../context.ts";
+import { makeDurableFolder } from "../durable-folder.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { checkName } from "../script-values.ts";
 import { typedCommand } from "../typed-commands.ts";
@@ -74,7 +74,7 @@ export async function makeCertificates(context: CommandContext, options: Certifi
   if (present !== undefined) {
     throw usage(`${present} exists and is not overwritten: move it and its key away to get a new one`);
   }
-  await makeFolder(folder);
+  await makeDurableFolder(folder);
   const startsMs = Date.now() - CLOCKS_DIFFER_MS;
   const authority = await authorityIn(folder, startsMs);
   const endsMs = endWithin(context, authority, { caFile, days: options.days });
@@ -84,7 +84,7 @@ export async function makeCertificates(context: CommandContext, options: Certifi
       ...filesOf(await issueCertificate(authority, { ...request, startsMs, endsMs }), certFile, keyFile),
     );
   }
-  write(folder, issued);
+  await write(folder, issued);
   const until = new Date(endsMs).toISOString();
   await context.print({ caFile, until, certificates: wanted }, () => {
     const lines = wanted.map(
@@ -129,7 +129,7 @@ async function authorityIn(folder: string, startsMs: number): Promise<Authority>
       endsMs: Date.now() + AUTHORITY_DAYS * DAY_MS,
     });
     try {
-      write(folder, filesOf(authority, certFile, keyFile));
+      await write(folder, filesOf(authority, certFile, keyFile));
       return { ...authority, isNew: true };
     } catch (error) {
       // A failed write removes its own files, so this key is that of another command.
@@ -186,9 +186,9 @@ function filesOf({ cert, key }: Issued, certFile: string, keyFile: string): NewF
   ];
 }
 
-function write(folder: string, files: readonly NewFile[]): void {
+async function write(folder: string, files: readonly NewFile[]): Promise<void> {
   try {
-    writeNewFiles(files);
+    await writeNewFiles(files);
   } catch (cause) {
     const message = `can't write the certificates to ${folder}: ${(cause as Error).message}`;
     throw new CliError(exitCodes.error, message, { cause });

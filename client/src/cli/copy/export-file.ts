@@ -1,6 +1,7 @@
 import { createWriteStream } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { finished, pipeline } from "node:stream/promises";
+import { flushName } from "../durable-folder.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { TextSink } from "../text-sink.ts";
 import { type ExportHead, headBegins, parseExportLine } from "./key-line.ts";
@@ -126,6 +127,9 @@ export async function openExport(path: string, from: number | undefined): Promis
   });
   if (from !== undefined) await file.truncate(from);
   await file.close();
+  await flushName(path).catch((error: NodeJS.ErrnoException) => {
+    throw unusable(path, error);
+  });
   const output = createWriteStream(path, { flags: "r+", start: from ?? 0, flush: true });
   if (canResume(path)) return new TextSink(output, finished(output));
   const { createGzip } = await import("node:zlib");

@@ -46,7 +46,7 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
     await new Promise<unknown>((resolve) => io.stdout.write(archive, resolve));
   } else {
     const path = resolve(io.cwd, file ?? `${name}.tar.gz`);
-    writeArchive(path, archive);
+    await writeArchive(path, archive);
     await context.print({ file: path, files: all.length, bytes: archive.length }, () => {
       return `wrote ${path}: ${all.length} files, ${bytesText(BigInt(archive.length))}`;
     });
@@ -60,9 +60,9 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
  * Only the owner may read the archive, because it contains addresses and settings. An existing file is never
  * overwritten.
  */
-function writeArchive(path: string, archive: Buffer): void {
+async function writeArchive(path: string, archive: Buffer): Promise<void> {
   try {
-    writeNewFiles([{ path, content: archive, mode: 0o600 }]);
+    await writeNewFiles([{ path, content: archive, mode: 0o600 }]);
   } catch (error) {
     const isThere = (error as NodeJS.ErrnoException).code === "EEXIST";
     const message = isThere ? `${path} exists already` : `can't write ${path}: ${(error as Error).message}`;

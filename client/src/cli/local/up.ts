@@ -6,9 +6,9 @@ import {
   storeFolder,
   writingInto,
 } from "@rstore/operator/local";
-import { makeFolder } from "@rstore/proto/program/make-folder";
 import { takeSignals } from "../child-command.ts";
 import type { CliIo } from "../context.ts";
+import { makeDurableFolder } from "../durable-folder.ts";
 import { replicaLauncher } from "../replica-launcher.ts";
 import { EventPrinter } from "./event-printer.ts";
 import { LocalOutput } from "./local-output.ts";
@@ -29,7 +29,7 @@ export async function up(options: UpOptions, io: CliIo): Promise<void> {
   // The output is only a log. The store must go on when its reader ends, or the disk of the log is full.
   io.outliveOutput?.();
   const folder = storeFolder(io.cwd, options.data);
-  await writingInto(folder, () => makeFolder(folder));
+  await writingInto(folder, () => makeDurableFolder(folder));
   const output = new LocalOutput(io);
   const lock = await lockWhenEnded(folder, () => output.print("waiting for the previous run to stop"));
   try {

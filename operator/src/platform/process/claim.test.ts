@@ -1,8 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, fsyncSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { claimUid, deleteClaim, makeClaim, removeDeletedClaims } from "./claim.ts";
+
+vi.mock("node:fs", { spy: true });
 
 let folder: string;
 let dir: string;
@@ -20,6 +22,16 @@ test("a directory keeps its uid, and a new directory in its place gets another o
   rmSync(dir, { recursive: true });
   expect(claimUid(dir)).toBeUndefined();
   expect(makeClaim(dir)).not.toBe(uid);
+});
+
+test("the rename of a deleted directory is flushed before its files are removed", () => {
+  const uid = makeClaim(dir);
+  let uidAtFlush: string | undefined;
+  vi.mocked(fsyncSync).mockImplementationOnce(() => {
+    uidAtFlush = claimUid(join(folder, `deleted-${uid}`));
+  });
+  deleteClaim(dir, uid);
+  expect(uidAtFlush).toBe(uid);
 });
 
 test("only the directory with the uid is deleted (E1)", () => {

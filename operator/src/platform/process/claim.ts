@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readFileIfThere, writeFileDurably } from "./durable-file.ts";
+import { flushFolder, readFileIfThere, writeFileDurably } from "./durable-file.ts";
 
 /** A file in the data directory of a replica, with the uid of the directory. */
 const claimFile = "claim";
@@ -33,6 +33,7 @@ export function deleteClaim(dataDir: string, uid: string): void {
   if (claimUid(dataDir) !== uid) return;
   const aside = join(dirname(dataDir), `${deletedPrefix}${uid}`);
   renameSync(dataDir, aside);
+  flushFolder(dirname(dataDir));
   rmSync(aside, { recursive: true, force: true });
 }
 

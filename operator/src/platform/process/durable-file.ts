@@ -13,7 +13,12 @@ export function writeFileDurably(path: string, text: string, mode = 0o666): void
     closeSync(descriptor);
   }
   renameSync(temporary, path);
-  const folder = openSync(dirname(path), "r");
+  flushFolder(dirname(path));
+}
+
+/** Makes the names in a folder durable. */
+export function flushFolder(path: string): void {
+  const folder = openSync(path, "r");
   try {
     fsyncSync(folder);
   } finally {

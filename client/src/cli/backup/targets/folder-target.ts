@@ -1,6 +1,6 @@
 import { access, lstat, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { makeFolder } from "@rstore/proto/program/make-folder";
+import { makeDurableFolder } from "../../durable-folder.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { BackupError } from "../backup-error.ts";
 import { type BackupEntry, entryFromName, isRenamed, nameOf } from "./backup-name.ts";
@@ -44,7 +44,7 @@ export class FolderTarget implements BackupTarget {
   }
 
   async create(entry: Omit<BackupEntry, "name" | "bytes">): Promise<BackupSink> {
-    await makeFolder(this.name).catch((cause: Error) => {
+    await makeDurableFolder(this.name).catch((cause: Error) => {
       throw new BackupError(`the folder ${this.name} can't be created: ${cause.message}`, { cause });
     });
     await this.#removeAbandoned();

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { flushFolder } from "../../durable-folder.ts";
 import { BackupError } from "../backup-error.ts";
 import type { BackupSink } from "./target.types.ts";
 
@@ -58,17 +59,5 @@ export class PartFile implements BackupSink {
   async abort(): Promise<void> {
     await this.#file.close().catch(() => {});
     await rm(this.#part, { force: true });
-  }
-}
-
-/** Ignores EINVAL, with which VirtualBox's shared folders and older SMB clients refuse every flush of a folder. */
-async function flushFolder(path: string): Promise<void> {
-  const folder = await open(path);
-  try {
-    await folder.sync();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
-  } finally {
-    await folder.close();
   }
 }
