@@ -35,7 +35,7 @@ export class AdmittedRequest {
     return this.#admission.receive(this, bytes);
   }
 
-  /** Reserves the size that the request can have after decompression. */
+  /** Reserves the size that the request has after decompression. */
   reserve(bytes: number): ReplicaError | undefined {
     return this.#admission.reserve(this, bytes);
   }

@@ -1,3 +1,4 @@
+import { brotliDecompressSync, gunzipSync } from "node:zlib";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Compression } from "@connectrpc/connect/protocol";
 import { compressionBrotli, compressionGzip } from "@connectrpc/connect-node";
@@ -13,19 +14,33 @@ export function isCompressed(request: Pick<NodeRequest, "headers">): boolean {
   return encodingHeaders.some((name) => (request.headers[name] ?? "identity") !== "identity");
 }
 
-/** The uncompressed message of a unary request, without its envelope; undefined if the compression is unknown. */
-export async function messageOf(
+/**
+ * The one message of a request, uncompressed and without its envelope. Undefined if the body is malformed or too large, which
+ * connect-es reports. Synchronous, so that the size of each message is counted before the next one takes memory.
+ */
+export function messageOf(
   body: Buffer,
   { headers }: Pick<NodeRequest, "headers">,
   limits: RpcLimits,
-): Promise<Uint8Array | undefined> {
-  const isEnveloped = headers["content-type"]?.startsWith("application/grpc") ?? false;
+): Uint8Array | undefined {
+  const header = encodingHeaderOf(headers["content-type"] ?? "");
+  const isEnveloped = header !== "content-encoding";
   const message = isEnveloped ? body.subarray(envelopeBytes) : body;
-  const isPlain = isEnveloped ? ((body[0] ?? 0) & 1) === 0 : !isCompressed({ headers });
-  if (isPlain) return message;
-  const name = headers[isEnveloped ? "grpc-encoding" : "content-encoding"];
-  const compression = requestCompressions(limits).find((one) => one.name === name);
-  return compression?.decompress(message, limits.requestMaxBytes);
+  if (isEnveloped && (body.length < envelopeBytes || body.readUInt32BE(1) !== message.length))
+    return undefined;
+  const name = headers[header] ?? "identity";
+  if (isEnveloped ? (body[0]! & 1) === 0 : name === "identity") return message;
+  const decompress = name === compressionBrotli.name ? brotliDecompressSync : gunzipSync;
+  try {
+    return decompress(message, { maxOutputLength: limits.requestMaxBytes });
+  } catch {
+    return undefined;
+  }
+}
+
+function encodingHeaderOf(contentType: string): (typeof encodingHeaders)[number] {
+  if (/^application\/grpc/i.test(contentType)) return "grpc-encoding";
+  return /^application\/connect/i.test(contentType) ? "connect-content-encoding" : "content-encoding";
 }
 
 /** Accepts compressed requests. The size limit applies to the decompressed message too. */

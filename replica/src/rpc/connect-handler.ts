@@ -162,9 +162,6 @@ export class ConnectHandler {
     const declaredBytes = contentLength(request) ?? 0;
     if (declaredBytes > limits.requestMaxBytes + envelopeBytes) {
       exchange.refuse(requestTooLarge(limits.requestMaxBytes));
-    } else if (isCompressed(request)) {
-      const problem = admitted.reserve(limits.requestMaxBytes);
-      if (problem) exchange.refuse(problem);
     }
   }
 }
@@ -279,17 +276,27 @@ class Exchange {
       universal.header.set(header, isGrpc ? `${Math.ceil(maxTimeoutMs / 1000)}S` : String(maxTimeoutMs));
     }
     const isJsonWrite = writesKeys(this.route.name) && this.request.headers["content-type"]?.includes("json");
-    return { ...universal, body: isJsonWrite ? this.#checkedWrite() : this.#boundedBody() };
+    const isChecked = isJsonWrite || (isCompressed(this.request) && !this.route.isConversation);
+    return { ...universal, body: isChecked ? this.#checkedBody(isJsonWrite === true) : this.#boundedBody() };
   }
 
-  async *#checkedWrite(): AsyncGenerator<Uint8Array> {
+  async *#checkedBody(isJsonWrite: boolean): AsyncGenerator<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.#boundedBody()) chunks.push(chunk);
     const body = Buffer.concat(chunks);
-    const message = await messageOf(body, this.request, this.#options.limits);
-    const problem = message && checkJsonWrite(this.route.name, message);
+    const problem = this.#problemOf(body, isJsonWrite);
     if (problem) throw this.#connectError(problem);
     yield body;
+  }
+
+  #problemOf(body: Buffer, isJsonWrite: boolean): ReplicaError | undefined {
+    const { limits } = this.#options;
+    const message = messageOf(body, this.request, limits);
+    if (isCompressed(this.request)) {
+      const problem = this.#admitted?.reserve(message?.length ?? limits.requestMaxBytes);
+      if (problem) return problem;
+    }
+    return isJsonWrite && message ? checkJsonWrite(this.route.name, message) : undefined;
   }
 
   async *#boundedBody(): AsyncGenerator<Uint8Array> {

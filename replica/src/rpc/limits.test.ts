@@ -4,7 +4,12 @@ import { connect as http2Connect } from "node:http2";
 import { connect as netConnect, type Socket } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError, createClient } from "@connectrpc/connect";
-import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
+import {
+  compressionBrotli,
+  compressionGzip,
+  createConnectTransport,
+  createGrpcTransport,
+} from "@connectrpc/connect-node";
 import { Health } from "@rstore/proto/grpc/health/v1/health";
 import { ErrorDetailSchema, GetRequestSchema, KvService, Reason } from "@rstore/proto/rstore/v1/kv";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
@@ -307,6 +312,32 @@ describe("requests in progress are limited", () => {
     await first;
     await grpc().put({ key, value: Buffer.alloc(60_000) });
   });
+
+  it.each([compressionGzip, compressionBrotli])(
+    "by their size after $name, not by the largest size",
+    async (sendCompression) => {
+      harness = await startHarness({ limits: { inflightMaxBytes: 100_000 } });
+      const held = Promise.withResolvers<void>();
+      harness.api.before = () => held.promise;
+      const options = {
+        baseUrl: harness.baseUrl,
+        httpVersion: "2",
+        sendCompression,
+        compressMinBytes: 0,
+      } as const;
+      const clients = [createGrpcTransport, createConnectTransport].map((to) =>
+        createClient(KvService, to(options)),
+      );
+      const putAll = () => clients.map((client) => client.put({ key, value: Buffer.alloc(22_000) }));
+      const admitted = Promise.all([...putAll(), ...putAll()]);
+      await until(() => harness.api.calls.length === 4, "requests under way");
+      for (const error of await Promise.all(putAll().map(failure))) {
+        expectLimit(error, Reason.LIMIT_EXCEEDED, "inflight_max_bytes", 100_000);
+      }
+      held.resolve();
+      await admitted;
+    },
+  );
 
   it("including cancelled requests whose work continues", async () => {
     harness = await startHarness({ limits: { inflightMaxRequests: 2 } });
