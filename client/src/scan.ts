@@ -85,12 +85,19 @@ async function* answers(
   try {
     yield* streamMessages(endpoint, KvService.method.rangeStream, { range }, signal, canFailOver);
   } catch (error) {
-    if (!(error instanceof AttemptError && error.reason === "unimplemented")) throw error;
-    yield* pages(calls, range, signal);
+    if (!(error instanceof AttemptError)) throw error;
+    const isFull = error.facts.subject === "range_streams_max_bytes";
+    if (!isFull && error.reason !== "unimplemented") throw error;
+    try {
+      yield* pages(calls, range, signal);
+    } catch (failure) {
+      // A page has a deadline, and a scan has none. The next stream reports an error that is not temporary.
+      throw isFull ? error : failure;
+    }
   }
 }
 
-/** Reads pages from replicas without streams. The consumer moves the start of the range forward. */
+/** Reads pages from replicas without streams, or without memory for another. The consumer moves the start of the range forward. */
 async function* pages(
   calls: Calls,
   range: RangeRequest,

@@ -138,7 +138,7 @@ export async function startReplica(
   const port = { limits, metrics, listen, etcdListen, tls: tls.clients, requests, log, allowedOrigins };
   const guard = openGuard(replica, config, log);
   const clientServer = await serveClients(guard, config, () => disk.report.state !== "ok", port);
-  replica.readPacer.unsentBytes = clientServer.unsentBytes;
+  replica.readMemory.unsentBytes = clientServer.unsentBytes;
   metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, tls, clock, transport }));
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);

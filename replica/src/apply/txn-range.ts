@@ -99,3 +99,8 @@ function compareRows(a: KeyValue, b: KeyValue, by: Exclude<SortTarget, "key">): 
       return Number(a.modRevision - b.modRevision);
   }
 }
+
+export function isFiltered(range: RangeOperation): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = range;
+  return (minModRevision | maxModRevision | minCreateRevision | maxCreateRevision) !== 0n;
+}

@@ -5,11 +5,15 @@ import type { EtcdParts } from "./etcd-parts.ts";
 import { LeaseCalls } from "./lease-calls.ts";
 
 const call: CallOptions = { deadlineMs: Number.POSITIVE_INFINITY };
+const queues = {
+  takeRangePlace: async () => () => {},
+  openScan: () => () => new Promise<void>((resume) => setImmediate(resume)),
+};
 
 test("the responses that are being read share a limit, and one that has ended leaves its room to others", async () => {
   const answers = new Answers(10_000);
   const subjectOf = async (read: (answer: Answer) => Promise<unknown>) =>
-    answers.read(call, read).then(
+    answers.read(queues, call, read).then(
       () => undefined,
       (error: ReplicaError) => error.detail.subject,
     );
@@ -46,7 +50,7 @@ test("a long list of leases or of their keys is read in several turns", async ()
   };
   const api = {
     answerState: () => ({ clusterId: 1n, memberId: 1n, term: 1n, revision: 1n }),
-    read: (_: unknown, now: (state: Pick<StateReads, "leases">) => unknown) => now({ leases }),
+    read: (_: unknown, now: (state: Partial<StateReads>) => unknown) => now({ leases, ...queues }),
   };
   const calls = new LeaseCalls({ api } as unknown as EtcdParts, new Answers(100_000_000));
   expect((await calls.leases(call)).leases).toHaveLength(items.length);

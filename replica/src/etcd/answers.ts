@@ -1,9 +1,17 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { limitExceeded } from "../rpc/errors.ts";
-import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
+import { limits } from "../runtime/limits.ts";
+import { ITEM_OVERHEAD_BYTES } from "../runtime/read-memory.ts";
+import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
 
-/** Estimated memory of a key, value or lease in a response in addition to its bytes. */
-const ITEM_OVERHEAD_BYTES = 200;
+/** A response with more memory needs a place to grow further. */
+const PLACELESS_MAX_BYTES = limits.smallReadMaxBytes;
+
+/** The same for a page whose limit is at most `PAGE_MAX_ITEMS` away. Such pages should not wait for long lists. */
+const PLACELESS_PAGE_MAX_BYTES = 512 * 1024;
+const PAGE_MAX_ITEMS = 1000;
+
+type Queues = Pick<StateReads, "takeRangePlace" | "openScan">;
 
 /**
  * The responses that are being read, in several turns of the event loop. Their length is not limited, but their memory is,
@@ -17,11 +25,16 @@ export class Answers {
     this.#maxBytes = maxBytes;
   }
 
-  async read<T>({ deadlineMs }: CallOptions, run: (answer: Answer) => Promise<T>): Promise<T> {
-    const answer = new Answer(deadlineMs, (bytes) => this.#take(answer, bytes));
+  async read<T>(
+    queues: Queues,
+    { deadlineMs }: CallOptions,
+    run: (answer: Answer) => Promise<T>,
+  ): Promise<T> {
+    const answer = new Answer(queues, deadlineMs, (bytes) => this.#take(answer, bytes));
     try {
       return await run(answer);
     } finally {
+      answer.leavePlace();
       this.#bytes -= answer.bytes;
     }
   }
@@ -45,8 +58,13 @@ export class Answer {
   bytes = 0;
   readonly #deadlineMs: number;
   readonly #take: (bytes: number) => void;
+  readonly #queues: Queues;
+  #leave: (() => void) | undefined;
+  #scanTurn: (() => Promise<void>) | undefined;
+  #turnMs = performance.now();
 
-  constructor(deadlineMs: number, take: (bytes: number) => void) {
+  constructor(queues: Queues, deadlineMs: number, take: (bytes: number) => void) {
+    this.#queues = queues;
     this.#deadlineMs = deadlineMs;
     this.#take = take;
   }
@@ -56,10 +74,26 @@ export class Answer {
     this.#take(bytes + ITEM_OVERHEAD_BYTES);
   }
 
-  /** Lets other calls run first. */
-  async turn(): Promise<void> {
-    await turn();
-    if (performance.now() < this.#deadlineMs) return;
+  /** Whether the read has kept the event loop for a whole slice of time. */
+  get isTurnDue(): boolean {
+    return performance.now() - this.#turnMs >= limits.readTurnMaxMs;
+  }
+
+  leavePlace(): void {
+    this.#leave?.();
+    this.#leave = undefined;
+  }
+
+  /** Lets other calls run first. The next steps add at most `itemsLeft` items to the response. */
+  async turn(itemsLeft: number = Number.POSITIVE_INFINITY): Promise<void> {
+    if (itemsLeft === 0) this.leavePlace();
+    else if (this.bytes > (itemsLeft > PAGE_MAX_ITEMS ? PLACELESS_MAX_BYTES : PLACELESS_PAGE_MAX_BYTES)) {
+      this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#deadlineMs);
+    }
+    this.#scanTurn ??= this.#queues.openScan(this.#deadlineMs);
+    await (this.#leave === undefined ? this.#scanTurn() : turn());
+    this.#turnMs = performance.now();
+    if (this.#turnMs < this.#deadlineMs) return;
     throw new ReplicaError(
       "deadline-exceeded",
       "the deadline passed before everything was read: read in pages",

@@ -14,11 +14,12 @@ import type {
 import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
 import { replicaErrorFromRefusal } from "../rpc/errors.ts";
-import { pacedRead } from "../rpc/traced-read.ts";
+import { pacedRead, tracedRead } from "../rpc/traced-read.ts";
 import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
 import { keyMaxBytes } from "../rpc/validate-request.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
-import { type CallOptions, type PacedOptions, ReplicaError } from "../runtime/replica-api.ts";
+import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
+import { rangesOf } from "../runtime/small-read.ts";
 import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
 import { headerFrom } from "./convert.ts";
@@ -46,7 +47,7 @@ export class KvCalls {
   range(request: RangeRequest, call: CallOptions): Promise<RangeResponse> {
     checkRange(request);
     const range = rangeOperationFrom(request);
-    return this.#read(request.serializable, call, async (reader, revision) => {
+    return this.#read(range, request.serializable, call, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const result = await readRange(reader, at(range, revision));
       return rangeResponse(request, result, header);
@@ -80,7 +81,7 @@ export class KvCalls {
 
   async #readingTxn(request: TxnRequest, operation: TxnOperation, call: CallOptions): Promise<TxnResponse> {
     const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
-    return this.#read(isSerializable, { ...call, isComposite: true }, async (reader, revision) => {
+    return this.#read(operation, isSerializable, call, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const plan = reader.state.planTxn(operation);
       if ("reason" in plan) throw replicaErrorFromRefusal(plan);
@@ -93,24 +94,26 @@ export class KvCalls {
     await this.#writes.one({ type: "compact", revision }, call).catch(failWrite);
     // A follower waits until it has applied the revision of a forwarded write. A compaction has no revision, so the
     // follower needs a read to wait for it.
-    await this.#read(false, call, async () => undefined);
+    await tracedRead(this.#parts.api, { ...call, consistency: "linearizable", minRevision: 0n }, () => {});
     if (physical) await this.#parts.api.historyRemoved(call);
     return { $typeName: "etcdserverpb.CompactionResponse", header: this.#header() };
   }
 
   /** Passes the newest revision to `run`. If this revision is compacted during the read, `run` starts again. */
   #read<T>(
+    operation: RangeOperation | TxnOperation,
     isSerializable: boolean,
-    call: PacedOptions,
+    call: CallOptions,
     run: (reader: RangeReader, revision: bigint) => Promise<T>,
   ): Promise<T> {
     const { api } = this.#parts;
     const consistency = isSerializable ? "serializable" : "linearizable";
-    return pacedRead(api, { ...call, consistency, minRevision: 0n }, async (state) => {
+    const paced = { ranges: () => rangesOf([operation]), isComposite: operation.type === "txn" };
+    return pacedRead(api, { ...call, consistency, minRevision: 0n }, paced, async (state) => {
       for (;;) {
         const { revision } = api.answerState();
         try {
-          return await this.#answers.read(call, (answer) =>
+          return await this.#answers.read(state, call, (answer) =>
             run({ state, counts: this.#counts, answer }, revision),
           );
         } catch (thrown) {
@@ -135,6 +138,7 @@ async function readPlan(
 ): Promise<TxnResult> {
   const results: TxnStepResult[] = [];
   for (const step of steps) {
+    if (reader.answer.isTurnDue) await reader.answer.turn();
     if (step.type === "txn") results.push(await readPlan(reader, step, revision));
     else results.push(await readRange(reader, at(step as RangeOperation, revision)));
   }

@@ -138,7 +138,7 @@ export class LeaseCalls {
   ): Promise<Response> {
     const options = { ...call, consistency: "linearizable", minRevision: 0n } as const;
     return tracedRead(this.#parts.api, options, (state) =>
-      this.#answers.read(call, (answer) => now(state, answer)),
+      this.#answers.read(state, call, (answer) => now(state, answer)),
     );
   }
 

@@ -24,7 +24,11 @@ function filledStore(): Store {
 }
 
 function readPage(state: StateReads, counts: RangeCounts, start: Uint8Array, revision: bigint) {
-  return new Answers(1_000_000).read({ deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
+  const queues = {
+    takeRangePlace: () => expect.unreachable("short pages need no place"),
+    openScan: () => async () => {},
+  };
+  return new Answers(1_000_000).read(queues, { deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
     const reader: RangeReader = { state, counts, answer };
     const sort = { by: "key", descending: false } as const;
     const select = { minModRevision: 0n, maxModRevision: 0n, minCreateRevision: 0n, maxCreateRevision: 0n };

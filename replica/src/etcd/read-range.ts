@@ -1,5 +1,5 @@
 import type { RangeOperation, RangeResult } from "../apply/operation.ts";
-import { isWithin, sortRows } from "../apply/txn-range.ts";
+import { isFiltered, isWithin, sortRows } from "../apply/txn-range.ts";
 import { compareBytes, keyAfter } from "../mvcc/bytes.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import type { StateReads } from "../runtime/replica-api.ts";
@@ -32,11 +32,6 @@ export async function readRange(
     return { type: "range", keyValues: [], count: await reading.count(range), more: false };
   const isWhole = range.sort.by !== "key" || isFiltered(range);
   return isWhole ? reading.sorted() : reading.page();
-}
-
-function isFiltered(range: RangeOperation): boolean {
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = range;
-  return (minModRevision | maxModRevision | minCreateRevision | maxCreateRevision) !== 0n;
 }
 
 function readKey(
@@ -78,7 +73,7 @@ class Reading {
         keyValues.push(keyValue);
       }
       left = step.next;
-      if (left !== undefined) await this.#reader.answer.turn();
+      if (left !== undefined) await this.#reader.answer.turn(most - keyValues.length);
     }
     if (left === undefined) return { type: "range", keyValues, count: keyValues.length, more: false };
     const known = counts.nearest({ start, end }, revision, user);
@@ -121,11 +116,15 @@ class Reading {
 
   async #load(rows: readonly KeyValue[]): Promise<KeyValue[]> {
     const keyValues: KeyValue[] = [];
+    const { answer } = this.#reader;
+    let turnAtBytes = answer.bytes + STEP_MAX_BYTES;
     for (const { key } of rows) {
       const keyValue = this.#reader.state.get(key, this.#range.revision)!;
       this.#take(keyValue);
       keyValues.push(keyValue);
-      if (keyValues.length % STEP_MAX_KEYS === 0) await this.#reader.answer.turn();
+      if (keyValues.length % STEP_MAX_KEYS !== 0 && answer.bytes < turnAtBytes) continue;
+      await answer.turn(rows.length - keyValues.length);
+      turnAtBytes = answer.bytes + STEP_MAX_BYTES;
     }
     return keyValues;
   }
@@ -148,7 +147,7 @@ class Reading {
       });
       count += step.count;
       left = step.next;
-      if (left !== undefined) await this.#reader.answer.turn();
+      if (left !== undefined) await this.#reader.answer.turn(0);
     }
     return count;
   }

@@ -63,7 +63,19 @@ export class GuardedReads implements StateReads {
   }
 
   whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
-    return this.#replica.whenRoom(options, read);
+    if (!this.#isGuarded) return this.#replica.whenRoom(options, read);
+    // The wait must not tell the size of keys that the caller may not read.
+    const mayRead = ({ start, end }: KeyRange): boolean =>
+      this.#replica.rules?.refusal(this.#caller, { type: "read", start, end }) === undefined;
+    return this.#replica.whenRoom({ ...options, ranges: () => options.ranges().filter(mayRead) }, read);
+  }
+
+  openScan(deadlineMs: number): () => Promise<void> {
+    return this.#replica.openScan(deadlineMs);
+  }
+
+  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void> {
+    return this.#replica.takeRangePlace(heldBytes, deadlineMs);
   }
 
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {

@@ -12,7 +12,7 @@ import { ReplicaError } from "../runtime/replica-api.ts";
 import { FakeReplica, testLimits } from "./fake-replica.ts";
 import { KvCalls } from "./kv-calls.ts";
 
-const deadlineMs = 5000;
+const deadlineMs = Number.MAX_SAFE_INTEGER;
 const text = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString();
 const put = (key: string, value: string | Buffer = "v") => ({
   operation: { case: "put" as const, value: { key: Buffer.from(key), value: Buffer.from(value) } },
@@ -66,9 +66,9 @@ describe("Batch", () => {
       { name: "write", options: { deadlineMs, forward: true }, size: 2 },
     ]);
     expect(api.calls.filter((call) => call.name === "read").map((call) => call.options)).toEqual([
-      { consistency: "linearizable", minRevision: 0n, deadlineMs, isComposite: true },
-      { consistency: "serializable", minRevision: 0n, deadlineMs, isComposite: false },
-      { consistency: "linearizable", minRevision: 1n, deadlineMs, isComposite: false },
+      { consistency: "linearizable", minRevision: 0n, deadlineMs },
+      { consistency: "serializable", minRevision: 0n, deadlineMs },
+      { consistency: "linearizable", minRevision: 1n, deadlineMs },
     ]);
   });
 

@@ -30,8 +30,9 @@ import { operationErrorFromReplicaError, replicaErrorFromUnknown } from "./error
 import { type KvApi, previousTooLarge, readGet, readRange, takePrevious } from "./kv-results.ts";
 import { readTxn } from "./read-txn.ts";
 import { ResponseBudget } from "./response-budget.ts";
+import { TimeSlice } from "./time-slice.ts";
 import { pacedRead } from "./traced-read.ts";
-import { isReadOnly, txnOperationFromRequest } from "./txn-operation.ts";
+import { isReadOnly, rangesFromOperations, txnOperationFromRequest } from "./txn-operation.ts";
 import { txnResponseFromResult } from "./txn-results.ts";
 import { checkDelete, checkGet, checkPut, checkRange, invalidField } from "./validate-request.ts";
 import { resultFor, type WriteCalls } from "./write-calls.ts";
@@ -226,8 +227,9 @@ function txnResult(answer: () => TxnResponse): Result {
 async function readGroup(context: ReadContext, { options, reads }: ReadGroup): Promise<void> {
   const { api, budget, setResult } = context;
   const isComposite = reads.some(({ operation }) => operation.case !== "get");
+  const ranges = () => rangesFromOperations(reads.map(({ operation }) => operation));
   try {
-    await pacedRead(api, { ...options, isComposite }, (state) => {
+    await pacedRead(api, options, { ranges, isComposite }, (state) => {
       context.revision ??= api.answerState().revision;
       for (const { index, operation } of reads) {
         if (operation.case === "get") setResult(index, getResult(state, operation.value, budget));
@@ -246,14 +248,17 @@ async function readLong(
   reads: readonly Placed<Read>[],
   deadlineMs: number,
 ): Promise<void> {
+  const slice = new TimeSlice(state, deadlineMs);
   for (const { index, operation } of reads) {
     if (operation.case === "get") continue;
     try {
+      if (budget.isSpent) throw budget.exhausted();
+      if (slice.isOver) await slice.renew(budget.takenBytes);
       if (operation.case === "range") {
         const value = await readRange(state, operation.value, deadlineMs, budget);
         setResult(index, { case: "range", value });
       } else {
-        const value = await readTxn({ api, state, budget, deadlineMs }, operation.value);
+        const value = await readTxn({ api, state, budget, slice, deadlineMs }, operation.value);
         setResult(index, { case: "txn", value });
       }
     } catch (thrown) {
@@ -263,6 +268,7 @@ async function readLong(
 }
 
 function getResult(state: StateReads, request: GetRequest, budget: ResponseBudget): Result {
+  if (budget.isSpent) return errorResult(budget.exhausted());
   try {
     const value = readGet(state, request, undefined);
     if (value.keyValue && !budget.take(keyValueBytes(value.keyValue))) return errorResult(budget.exhausted());

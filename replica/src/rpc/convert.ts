@@ -53,7 +53,7 @@ export function messageFromKeyValue(keyValue: KeyValue): KeyValueMessage {
 }
 
 /** The size of a key-value in a response. 64 bytes are an upper limit for the fields other than key and value. */
-export function keyValueBytes(keyValue: KeyValue): number {
+export function keyValueBytes(keyValue: Pick<KeyValue, "key" | "value">): number {
   return keyValue.key.length + keyValue.value.length + 64;
 }
 

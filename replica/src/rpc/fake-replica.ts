@@ -164,6 +164,14 @@ export class FakeReplica implements ReplicaApi, StateReads {
     return read();
   }
 
+  async takeRangePlace(): Promise<() => void> {
+    return () => {};
+  }
+
+  openScan(): () => Promise<void> {
+    return async () => {};
+  }
+
   planTxn(): never {
     throw notFaked("transactions");
   }

@@ -39,8 +39,10 @@ import { type KvApi, previousTooLarge, readGet, readRange, takePrevious } from "
 import { streamRange } from "./range-stream.ts";
 import { readTxn } from "./read-txn.ts";
 import { ResponseBudget } from "./response-budget.ts";
+import { StreamMemory } from "./stream-memory.ts";
+import { TimeSlice } from "./time-slice.ts";
 import { pacedRead } from "./traced-read.ts";
-import { isReadOnly, txnOperationFromRequest } from "./txn-operation.ts";
+import { isReadOnly, rangesFromOperations, txnOperationFromRequest } from "./txn-operation.ts";
 import { txnResponseFromResult } from "./txn-results.ts";
 import {
   checkBatch,
@@ -65,12 +67,14 @@ export class KvCalls {
   readonly #limits: RpcLimits;
   readonly #metrics: Metrics | undefined;
   readonly #writes: WriteCalls;
+  readonly #streamMemory: StreamMemory;
 
   /** Counts nothing without `metrics`. */
   constructor(api: KvApi, limits: RpcLimits, metrics?: Metrics) {
     this.#metrics = metrics;
     this.#api = api;
     this.#limits = limits;
+    this.#streamMemory = new StreamMemory(Math.ceil(limits.inflightMaxBytes / 2));
     this.#writes = new WriteCalls(api, metrics);
   }
 
@@ -97,13 +101,15 @@ export class KvCalls {
   async get(request: GetRequest, call: CallOptions): Promise<GetResponse> {
     refuse(checkGet(request));
     const options = readOptionsFromRequest(request, call);
-    return pacedRead(this.#api, options, (state) => readGet(state, request, this.#header()));
+    const ranges = () => rangesFromOperations([{ case: "get", value: request }]);
+    return pacedRead(this.#api, options, { ranges }, (state) => readGet(state, request, this.#header()));
   }
 
   async range(request: RangeRequest, call: CallOptions): Promise<RangeResponse> {
     refuse(checkRange(request));
     const budget = new ResponseBudget(this.#limits.responseMaxBytes);
-    return pacedRead(this.#api, readOptionsFromRequest(request, call), async (state) => {
+    const ranges = () => rangesFromOperations([{ case: "range", value: request }]);
+    return pacedRead(this.#api, readOptionsFromRequest(request, call), { ranges }, async (state) => {
       const header = this.#header();
       const response = await readRange(state, request, call.deadlineMs, budget);
       // Other calls may have written during the read.
@@ -117,7 +123,7 @@ export class KvCalls {
     call: CallOptions,
     signal: AbortSignal,
   ): AsyncIterable<RangeStreamResponse> {
-    return streamRange(this.#api, request, call, signal);
+    return streamRange({ api: this.#api, memory: this.#streamMemory }, request, call, signal);
   }
 
   async txn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
@@ -130,11 +136,18 @@ export class KvCalls {
   #readTxn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
     const api = this.#api;
     const budget = new ResponseBudget(this.#limits.responseMaxBytes);
-    return pacedRead(api, { ...readOptionsFromRequest(request, call), isComposite: true }, async (state) => {
-      const header = this.#header();
-      const response = await readTxn({ api, state, budget, deadlineMs: call.deadlineMs }, request);
-      return { ...response, header: { ...header, revision: response.revision } };
-    });
+    const ranges = () => rangesFromOperations([{ case: "txn", value: request }]);
+    return pacedRead(
+      api,
+      readOptionsFromRequest(request, call),
+      { ranges, isComposite: true },
+      async (state) => {
+        const header = this.#header();
+        const slice = new TimeSlice(state, call.deadlineMs);
+        const response = await readTxn({ api, state, budget, slice, deadlineMs: call.deadlineMs }, request);
+        return { ...response, header: { ...header, revision: response.revision } };
+      },
+    );
   }
 
   async openSession({ ttlMs }: OpenSessionRequest, call: CallOptions): Promise<OpenSessionResponse> {

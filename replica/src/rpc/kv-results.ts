@@ -42,6 +42,7 @@ export async function readRange(
   const { keyValues } = answer;
   let fitting = 0;
   while (fitting < keyValues.length && budget.take(keyValueBytes(keyValues[fitting]!))) fitting++;
+  for (const keyValue of keyValues.slice(fitting + 1)) budget.discard(keyValueBytes(keyValue));
   if (fitting === 0 && keyValues.length > 0) throw budget.exhausted();
   const cut = fitting < keyValues.length;
   return {

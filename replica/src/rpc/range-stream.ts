@@ -5,7 +5,7 @@ import type {
   RangeStreamRequest,
   RangeStreamResponse,
 } from "@rstore/proto/rstore/v1/kv";
-import type { KeyRange } from "../mvcc/types.ts";
+import type { KeyRange, KeyValue } from "../mvcc/types.ts";
 import type { CallOptions, ReplicaApi, StateReads } from "../runtime/replica-api.ts";
 import {
   headerFromState,
@@ -14,6 +14,7 @@ import {
   rangeFromRequest,
   readOptionsFromRequest,
 } from "./convert.ts";
+import type { StreamMemory, StreamShare } from "./stream-memory.ts";
 import { tracedRead } from "./traced-read.ts";
 import { checkRange, invalidField } from "./validate-request.ts";
 
@@ -23,14 +24,17 @@ const MESSAGE_MAX_BYTES = 64 * 1024;
 /** The number of keys that are read at a time, while other calls wait. */
 const STEP_MAX_KEYS = 32;
 
-type RangeStreamApi = Pick<ReplicaApi, "answerState" | "read">;
+interface RangeStreamParts {
+  readonly api: Pick<ReplicaApi, "answerState" | "read">;
+  readonly memory: StreamMemory;
+}
 
 /**
  * Streams all keys of a range at one revision. It holds no history between responses: it continues when the caller has
  * received the previous response, and fails if the revision was compacted in the meantime.
  */
 export async function* streamRange(
-  api: RangeStreamApi,
+  { api, memory }: RangeStreamParts,
   request: RangeStreamRequest,
   call: CallOptions,
   signal: AbortSignal,
@@ -42,16 +46,37 @@ export async function* streamRange(
   }));
   const revision = range.revision === 0n ? header.revision : range.revision;
   const response = { $typeName: "rstore.v1.RangeStreamResponse", header, revision } as const;
+  signal.throwIfAborted();
+  const share = memory.open();
+  // A generator that is abandoned at a `yield` never reaches `finally`.
+  signal.addEventListener("abort", share.release, { once: true });
+  try {
+    for await (const keyValues of messages(rangeSteps(state, range, revision), share, signal)) {
+      yield { ...response, keyValues };
+    }
+  } finally {
+    share.release();
+  }
+}
+
+/** Joins steps to the contents of responses. There is at least one. */
+async function* messages(
+  steps: Iterable<readonly KeyValue[]>,
+  share: StreamShare,
+  signal: AbortSignal,
+): AsyncGenerator<KeyValueMessage[]> {
   let keyValues: KeyValueMessage[] = [];
   let bytes = 0;
   let isEmpty = true;
-  for (const step of rangeSteps(state, range, revision)) {
+  for (const step of steps) {
     for (const keyValue of step) {
       keyValues.push(messageFromKeyValue(keyValue));
       bytes += keyValueBytes(keyValue);
     }
+    share.collect(bytes);
     if (bytes >= MESSAGE_MAX_BYTES) {
-      yield { ...response, keyValues };
+      yield keyValues;
+      share.sent(bytes);
       keyValues = [];
       bytes = 0;
       isEmpty = false;
@@ -60,7 +85,7 @@ export async function* streamRange(
     await turn();
     signal.throwIfAborted();
   }
-  if (isEmpty || keyValues.length > 0) yield { ...response, keyValues };
+  if (isEmpty || keyValues.length > 0) yield keyValues;
 }
 
 function* rangeSteps(state: StateReads, request: RangeRequest, revision: bigint) {

@@ -13,12 +13,14 @@ import { keyValueBytes } from "./convert.ts";
 import { replicaErrorFromRefusal } from "./errors.ts";
 import { type KvApi, readGet, readRange } from "./kv-results.ts";
 import type { ResponseBudget } from "./response-budget.ts";
+import type { TimeSlice } from "./time-slice.ts";
 import { txnOperationFromRequest } from "./txn-operation.ts";
 
 interface TxnReadContext {
   readonly api: KvApi;
   readonly state: StateReads;
   readonly budget: ResponseBudget;
+  readonly slice: TimeSlice;
   readonly deadlineMs: number;
 }
 
@@ -29,12 +31,14 @@ interface TxnReadContext {
 export async function readTxn(context: TxnReadContext, request: TxnRequest): Promise<TxnResponse> {
   for (;;) {
     const { revision } = context.api.answerState();
+    const attempt: PlanContext = { ...context, revision, takenBytes: 0 };
     try {
       const plan = context.state.planTxn(txnOperationFromRequest(request));
       if ("reason" in plan) throw replicaErrorFromRefusal(plan);
-      return await readPlan({ ...context, revision }, request, plan);
+      return await readPlan(attempt, request, plan);
     } catch (thrown) {
       if (!isCompactedSince(revision, thrown)) throw thrown;
+      context.budget.giveBack(attempt.takenBytes);
     }
   }
 }
@@ -45,13 +49,18 @@ function isCompactedSince(revision: bigint, thrown: unknown): boolean {
   return (thrown.detail.revision ?? 0n) > revision;
 }
 
-type PlanContext = TxnReadContext & { readonly revision: bigint };
+interface PlanContext extends TxnReadContext {
+  readonly revision: bigint;
+  /** The part of the budget that the results so far have taken. */
+  takenBytes: number;
+}
 
 async function readPlan(context: PlanContext, request: TxnRequest, plan: TxnPlan): Promise<TxnResponse> {
   const { succeeded, steps } = plan;
   const operations = succeeded ? request.success : request.failure;
   const results: OperationResult[] = [];
   for (let at = 0; at < operations.length; at++) {
+    if (context.slice.isOver) await context.slice.renew(context.budget.takenBytes);
     const result = await readStep(context, operations[at]!, steps[at]!);
     results.push({ $typeName: "rstore.v1.OperationResult", result });
   }
@@ -67,14 +76,16 @@ async function readStep(
   switch (operation.case) {
     case "get": {
       const value = readGet(state, at(context, operation.value), undefined);
-      if (value.keyValue && !budget.take(keyValueBytes(value.keyValue))) throw budget.exhausted();
+      const bytes = value.keyValue ? keyValueBytes(value.keyValue) : 0;
+      if (!budget.take(bytes)) throw budget.exhausted();
+      context.takenBytes += bytes;
       return { case: "get", value };
     }
-    case "range":
-      return {
-        case: "range",
-        value: await readRange(state, at(context, operation.value), deadlineMs, budget),
-      };
+    case "range": {
+      const value = await readRange(state, at(context, operation.value), deadlineMs, budget);
+      for (const keyValue of value.keyValues) context.takenBytes += keyValueBytes(keyValue);
+      return { case: "range", value };
+    }
     default:
       assert(
         operation.case === "txn" && step.type === "txn",

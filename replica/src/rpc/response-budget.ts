@@ -1,14 +1,26 @@
 import type { ReplicaError } from "../runtime/replica-api.ts";
 import { limitExceeded } from "./errors.ts";
 
+/** Most bytes that one call reads only to find that they don't fit. */
+const DISCARDED_MAX_BYTES = 64 * 1024 * 1024;
+
 /** The remaining bytes of a response. The operations of a batch share one budget. */
 export class ResponseBudget {
   readonly #maxBytes: number;
-  #leftBytes: number;
+  #takenBytes = 0;
+  #discardedBytes = 0;
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
-    this.#leftBytes = maxBytes;
+  }
+
+  get takenBytes(): number {
+    return this.#takenBytes;
+  }
+
+  /** Whether further reads are refused without a try. */
+  get isSpent(): boolean {
+    return this.#discardedBytes > DISCARDED_MAX_BYTES;
   }
 
   /**
@@ -16,10 +28,23 @@ export class ResponseBudget {
    * otherwise a value above the limit could be written but not read.
    */
   take(bytes: number): boolean {
-    const isFirst = this.#leftBytes === this.#maxBytes;
-    if (bytes > this.#leftBytes && !isFirst) return false;
-    this.#leftBytes = Math.max(0, this.#leftBytes - bytes);
-    return true;
+    const isFirst = this.#takenBytes === 0;
+    if (isFirst || bytes === 0 || this.#takenBytes + bytes <= this.#maxBytes) {
+      this.#takenBytes += bytes;
+      return true;
+    }
+    this.discard(bytes);
+    return false;
+  }
+
+  /** Counts bytes that were read and are left out of the response. */
+  discard(bytes: number): void {
+    this.#discardedBytes += bytes;
+  }
+
+  /** Undoes `take` for results that are dropped. */
+  giveBack(bytes: number): void {
+    this.#takenBytes -= bytes;
   }
 
   exhausted(): ReplicaError {

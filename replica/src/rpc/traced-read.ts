@@ -31,8 +31,10 @@ export function tracedRead<T>(
 /** A read whose response may be large. It waits if other reads take too much memory. */
 export function pacedRead<T>(
   api: Pick<ReplicaApi, "read">,
-  options: ReadOptions & PacedOptions,
+  options: ReadOptions,
+  { ranges, isComposite = false }: Omit<PacedOptions, "deadlineMs">,
   now: (state: StateReads) => T | Promise<T>,
 ): Promise<T> {
-  return tracedRead(api, options, (state) => state.whenRoom(options, () => now(state)));
+  const paced = { deadlineMs: options.deadlineMs, ranges, isComposite };
+  return tracedRead(api, options, (state) => state.whenRoom(paced, () => now(state)));
 }

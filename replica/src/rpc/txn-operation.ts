@@ -7,6 +7,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import type { Compare, RangeOperation, Relation, TxnOperation, TxnStep } from "../apply/operation.ts";
 import { assert } from "../assert.ts";
+import { rangesOf } from "../runtime/small-read.ts";
 import {
   deleteOperationFromRequest,
   endFromRequest,
@@ -56,7 +57,12 @@ function compareFromMessage(compare: CompareMessage): Compare {
   };
 }
 
-function stepFromOperation({ operation }: Operation): TxnStep {
+/** The ranges that the operations may read. */
+export function rangesFromOperations(operations: readonly Operation["operation"][]): RangeOperation[] {
+  return rangesOf(operations.map((operation) => stepFromOperation({ operation })));
+}
+
+function stepFromOperation({ operation }: Pick<Operation, "operation">): TxnStep {
   switch (operation.case) {
     case "put":
       return putOperationFromRequest(operation.value);

@@ -104,8 +104,16 @@ export const limits = {
   readsWaitingMax: 100_000,
   /** After reads of this many bytes, further reads wait for the next turn of the loop. */
   readTurnMaxBytes: 4 * 1024 * 1024,
-  /** Reads wait while responses take this share of the bytes in progress. The rest is for writes and leases. */
-  readMemoryShare: 7 / 8,
+  /** The same after reads have taken this time. */
+  readTurnMaxMs: 20,
+  /** Large reads wait while unsent responses take this share of the bytes in progress. */
+  readMemoryShare: 3 / 4,
+  /** Above this share, small reads wait too. The rest is for writes and leases. */
+  smallReadMemoryShare: 15 / 16,
+  /** A read is small if its keys and values need at most this much memory. */
+  smallReadMaxBytes: 64 * 1024,
+  /** Large reads wait while the first steps of waiting ranges take this share. */
+  waitingRangesShare: 1 / 8,
   /** Most long range reads that run at once. A read is long if it needs more than one turn of the loop. */
   longRangesMax: 4,
   /** An entry that takes longer to apply is logged. */

@@ -6,12 +6,20 @@ import { type Clock, systemClock } from "./clock.ts";
 import { limits } from "./limits.ts";
 import { LongReads } from "./long-reads.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
+import { RangePlaces } from "./range-places.ts";
+import { ReadMemory } from "./read-memory.ts";
 import { ReadPacer } from "./read-pacer.ts";
 import type { RangeRequest } from "./replica-api.ts";
+import { ScanTurns } from "./scan-turns.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 function longReads(clock: Clock): LongReads {
-  return new LongReads(clock, 1000, limits, new ReadPacer(clock, 1_000_000, limits));
+  const memory = new ReadMemory(1_000_000, limits);
+  return new LongReads(clock, 1000, limits, {
+    pacer: new ReadPacer(clock, memory, limits),
+    scans: new ScanTurns(clock),
+    places: new RangePlaces(clock, memory, limits),
+  });
 }
 
 /** A store with two keys, which returns one in each step. */

@@ -1,6 +1,7 @@
 import type { KeyRange, KeyValue, RevisionRefusal } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
+import type { RangePlaces } from "./range-places.ts";
 import type { ReadPacer } from "./read-pacer.ts";
 import {
   type CallOptions,
@@ -9,6 +10,7 @@ import {
   type RangeRequest,
   ReplicaError,
 } from "./replica-api.ts";
+import type { ScanTurns } from "./scan-turns.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 export function revisionRefusalError(refusal: RevisionRefusal): ReplicaError {
@@ -32,14 +34,29 @@ const REMOVAL_CHECK_MS = 10;
 /** Keys that a range reads before it joins a backlog. Whole steps of hundreds of ranges would leave no time to finish any. */
 const BACKLOG_STEP_MAX_KEYS = 100;
 
+interface ReadQueues {
+  readonly pacer: ReadPacer;
+  readonly places: RangePlaces;
+  readonly scans: ScanTurns;
+}
+
 /** Reads at one revision that take several turns of the loop. */
 export class LongReads {
   readonly #clock: Clock;
   readonly #responseMaxBytes: number;
   readonly #limits: RuntimeLimits;
   readonly #pacer: ReadPacer;
+  readonly #scans: ScanTurns;
+  readonly #places: RangePlaces;
 
-  constructor(clock: Clock, responseMaxBytes: number, limits: RuntimeLimits, pacer: ReadPacer) {
+  constructor(
+    clock: Clock,
+    responseMaxBytes: number,
+    limits: RuntimeLimits,
+    { pacer, places, scans }: ReadQueues,
+  ) {
+    this.#scans = scans;
+    this.#places = places;
     this.#pacer = pacer;
     this.#limits = limits;
     this.#clock = clock;
@@ -79,12 +96,12 @@ export class LongReads {
     let count = 0;
     let bytes = 0;
     let left: KeyRange | undefined = { start: request.start, end: request.end };
+    const scanTurn = this.#scans.open(options.deadlineMs);
     let heldBytes = 0;
     let leave: (() => void) | undefined;
     const { scanStepMaxKeys } = this.#limits;
     const mayBeLong = limit > scanStepMaxKeys && !request.countOnly;
-    let stepMaxKeys: number =
-      mayBeLong && this.#pacer.hasRangeBacklog ? BACKLOG_STEP_MAX_KEYS : scanStepMaxKeys;
+    let stepMaxKeys: number = mayBeLong && this.#places.hasBacklog ? BACKLOG_STEP_MAX_KEYS : scanStepMaxKeys;
     try {
       for (;;) {
         const step = machine.store.rangeStep({
@@ -106,10 +123,10 @@ export class LongReads {
         count += step.count;
         left = step.next;
         if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
-        if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
-        if (heldBytes > 0) leave ??= await this.#pacer.continueRange(heldBytes, options.deadlineMs);
+        if (heldBytes > 0) leave ??= await this.#places.take(heldBytes, options.deadlineMs);
         stepMaxKeys = scanStepMaxKeys;
-        await this.#turn();
+        await (leave === undefined ? scanTurn() : this.#turn());
+        if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
       }
     } finally {
       leave?.();
@@ -125,6 +142,7 @@ export class LongReads {
     request: RangeRequest & { readonly revision: bigint },
     options: CallOptions,
   ): Promise<boolean> {
+    const scanTurn = this.#scans.open(options.deadlineMs);
     let left: KeyRange | undefined = request;
     while (left !== undefined) {
       const { start, end } = left;
@@ -139,8 +157,8 @@ export class LongReads {
       // The revision was compacted meanwhile. The caller learns this with its next request.
       if ("reason" in step || step.count > 0) return true;
       left = step.next;
+      if (left !== undefined) await scanTurn();
       if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
-      if (left !== undefined) await this.#turn();
     }
     return false;
   }
@@ -150,6 +168,7 @@ export class LongReads {
     let { appliedIndex, store } = machine;
     let hashing = store.hash(revision);
     let compactions = 0;
+    const scanTurn = this.#scans.open(options.deadlineMs);
     for (;;) {
       if (store !== machine.store) {
         ({ appliedIndex, store } = machine);
@@ -166,8 +185,8 @@ export class LongReads {
         appliedIndex = machine.appliedIndex;
         hashing = store.hash(revision);
       }
+      await scanTurn();
       if (this.#clock.nowMs() >= options.deadlineMs) throw hashExpiredError(compactions);
-      await this.#turn();
     }
   }
 

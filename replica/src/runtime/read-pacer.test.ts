@@ -3,13 +3,18 @@ import type { KeyValue } from "../mvcc/types.ts";
 import { systemClock } from "./clock.ts";
 import { limits } from "./limits.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
+import { ReadMemory } from "./read-memory.ts";
 import { ReadPacer } from "./read-pacer.ts";
 
 const half = { key: new Uint8Array(1), value: new Uint8Array(limits.readTurnMaxBytes / 2) } as KeyValue;
 
-function setUp(): { readonly clock: ManualClock; readonly pacer: ReadPacer } {
+const large = (): boolean => false;
+const small = (): boolean => true;
+
+function setUp(): { readonly clock: ManualClock; readonly memory: ReadMemory; readonly pacer: ReadPacer } {
   const clock = new ManualClock();
-  return { clock, pacer: new ReadPacer(clock, 800, limits) };
+  const memory = new ReadMemory(800, limits);
+  return { clock, memory, pacer: new ReadPacer(clock, memory, limits) };
 }
 
 test("large reads are spread over turns, in the order of their arrival", async () => {
@@ -21,28 +26,27 @@ test("large reads are spread over turns, in the order of their arrival", async (
     soon(callback);
   };
   for (let read = 1; read <= 5; read++) {
-    void pacer.run({ deadlineMs: 1000 }, () => {
+    void pacer.run({ deadlineMs: 1000 }, large, () => {
       pacer.count(half);
       order.push(read);
     });
   }
   await clock.settle();
   expect(order).toEqual([1, 2, "turn", 3, 4, "turn", 5]);
-  expect(pacer.run({ deadlineMs: 1000 }, () => "at once")).toBe("at once");
+  expect(pacer.run({ deadlineMs: 1000 }, large, () => "at once")).toBe("at once");
 });
 
-test("reads wait for unsent responses and unfinished ranges, each until its own deadline", async () => {
-  const { clock, pacer } = setUp();
-  pacer.unsentBytes = () => 600;
-  const leave = await pacer.continueRange(100, 1000);
+test("reads wait for the memory of waiting ranges, each until its own deadline", async () => {
+  const { clock, memory, pacer } = setUp();
+  memory.waitingBytes = 100;
   const results = Promise.allSettled([
-    pacer.run({ deadlineMs: 1000 }, () => JSON.parse("no JSON")),
-    pacer.run({ deadlineMs: 50 }, () => "late"),
-    pacer.run({ deadlineMs: 1000 }, () => clock.nowMs()),
+    pacer.run({ deadlineMs: 1000 }, large, () => JSON.parse("no JSON")),
+    pacer.run({ deadlineMs: 50 }, large, () => "late"),
+    pacer.run({ deadlineMs: 1000 }, large, () => clock.nowMs()),
   ]);
   await clock.settle();
   await clock.idle(100);
-  leave();
+  memory.waitingBytes = 0;
   await clock.idle(100);
   expect(await results).toMatchObject([
     { reason: expect.any(SyntaxError) },
@@ -53,11 +57,11 @@ test("reads wait for unsent responses and unfinished ranges, each until its own 
 });
 
 test("reads wait for memory also if only their second operation is large", async () => {
-  const { clock, pacer } = setUp();
+  const { clock, memory, pacer } = setUp();
   let finished = 0;
-  pacer.unsentBytes = () => finished * half.value.length;
+  memory.unsentBytes = () => finished * half.value.length;
   const reads = Array.from({ length: 20 }, () =>
-    pacer.run({ deadlineMs: 1000, isComposite: true }, async () => {
+    pacer.run({ deadlineMs: 1000, isComposite: true }, large, async () => {
       await Promise.resolve();
       pacer.count(half);
       finished++;
@@ -66,7 +70,7 @@ test("reads wait for memory also if only their second operation is large", async
   await reads[0];
   await clock.settle();
   expect(finished).toBe(4);
-  pacer.unsentBytes = () => 0;
+  memory.unsentBytes = () => 0;
   await clock.idle(100);
   await Promise.all(reads);
 });
@@ -74,33 +78,47 @@ test("reads wait for memory also if only their second operation is large", async
 test("small composite reads do not wait for another turn", async () => {
   const pacer = new ReadPacer(
     { ...systemClock, nowMs: () => 0, soon: () => expect.unreachable() },
-    800,
+    new ReadMemory(800, limits),
     limits,
   );
   const numbers = Array.from({ length: 20 }, (_, number) => number);
   expect(
     await Promise.all(
-      numbers.map((number) => pacer.run({ deadlineMs: 1000, isComposite: true }, async () => number)),
+      numbers.map((number) => pacer.run({ deadlineMs: 1000, isComposite: true }, large, async () => number)),
     ),
   ).toEqual(numbers);
 });
 
-test("a free place goes to a range that has time left, and expired ranges release their bytes", async () => {
-  const { clock, pacer } = setUp();
-  const holders = Array.from({ length: limits.longRangesMax }, () => pacer.continueRange(1, 1000));
-  const [leave] = await Promise.all(holders);
-  const begun: number[] = [];
-  const results = Promise.allSettled(
-    [50, 110, 120, 1000, 2000].map(async (deadlineMs) => {
-      const end = await pacer.continueRange(800, deadlineMs);
-      begun.push(deadlineMs);
-      end();
-    }),
-  );
+test("a small read passes large ones, unless only the room for writes is left", async () => {
+  const { clock, memory, pacer } = setUp();
+  const begun: string[] = [];
+  for (const unsent of [600, 750]) {
+    memory.unsentBytes = () => unsent;
+    void pacer.run({ deadlineMs: 1000 }, large, () => begun.push("large"));
+    await clock.settle();
+    void pacer.run({ deadlineMs: 1000 }, small, () => begun.push(`small at ${unsent}`));
+    await clock.settle();
+  }
+  expect(begun).toEqual(["small at 600"]);
+  memory.unsentBytes = () => 0;
   await clock.idle(100);
-  leave!();
-  const [expired] = await results;
-  expect(begun).toEqual([1000, 2000, 120, 110]);
-  expect(expired).toMatchObject({ reason: { reason: "deadline-exceeded" } });
-  expect(pacer.run({ deadlineMs: 1000 }, () => "at once")).toBe("at once");
+  expect(begun).toHaveLength(4);
+});
+
+test.each([
+  ["large", large, 1],
+  ["small", small, 2],
+])("%s reads that take long and return nothing are spread over turns", async (_, isSmall, turnMaxReads) => {
+  let nowMs = 0;
+  const turns: (() => void)[] = [];
+  const clock = { ...systemClock, nowMs: () => nowMs, soon: (run: () => void) => void turns.push(run) };
+  const pacer = new ReadPacer(clock, new ReadMemory(800, limits), limits);
+  const slowRead = (): void => {
+    nowMs += limits.readTurnMaxMs;
+  };
+  for (let read = 0; read < 10; read++) void pacer.run({ deadlineMs: 1000 }, isSmall, slowRead);
+  turns.shift()?.();
+  expect(nowMs).toBe((1 + turnMaxReads) * limits.readTurnMaxMs);
+  for (const turn of turns) turn();
+  expect(nowMs).toBe(10 * limits.readTurnMaxMs);
 });

@@ -1,164 +1,171 @@
 import type { KeyValue } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
+import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
-import { type PacedOptions, ReplicaError } from "./replica-api.ts";
-
-/** Estimated memory of a key-value in addition to its bytes. */
-const KEY_VALUE_OVERHEAD_BYTES = 200;
+import { memoryOf, type ReadMemory, waitExpiredError } from "./read-memory.ts";
+import type { PacedOptions, ReplicaError } from "./replica-api.ts";
 
 /** Most composite reads that begin before the bytes of their later operations are counted. */
 const UNCOUNTED_READS_MAX = 4;
 
-type PacerLimits = Pick<RuntimeLimits, "tickMs" | "readTurnMaxBytes" | "readMemoryShare" | "longRangesMax">;
+/** Most reads whose size is checked in one turn. Their responses are counted only afterwards. */
+const TURN_CHECKS_MAX = 128;
+
+type PacerLimits = Pick<RuntimeLimits, "tickMs" | "readTurnMaxBytes" | "readTurnMaxMs">;
 
 interface WaitingRead {
   readonly deadlineMs: number;
+  readonly isSmall: () => boolean;
   readonly begin: () => void;
   readonly reject: (error: ReplicaError) => void;
 }
 
-interface WaitingRange extends WaitingRead {
-  /** At this time, the range has waited for half of the time that it had left. */
-  readonly lateMs: number;
-}
-
 /**
- * Limits the memory of reads of keys. Their requests are small, so thousands are admitted before the first response is
- * counted. A read waits if too much was read in this turn of the event loop, or if callers have not received earlier
- * responses yet. Waiting reads hold no data, and begin in the order of their arrival.
+ * Decides when reads of keys begin. Their requests are small, so thousands are admitted before the first response is
+ * counted. A read waits if too much was read in this turn of the event loop, or if other reads hold too much memory.
+ * Waiting reads hold no data. Small reads pass the large ones.
  */
 export class ReadPacer {
-  /** Bytes of the responses that callers have not received yet. The client port provides this. */
-  unsentBytes: () => number = () => 0;
   readonly #clock: Clock;
+  readonly #memory: ReadMemory;
   readonly #limits: PacerLimits;
-  readonly #maxBytes: number;
-  readonly #waiting = new Set<WaitingRead>();
+  /** Waiting reads whose size is not known, in the order of their arrival. */
+  readonly #arrived = new Set<WaitingRead>();
+  readonly #large = new DeadlineQueue<WaitingRead>();
   /** Bytes read in this turn, or more: the count is reset only when a read has to wait. */
   #turnBytes = 0;
-  /** Bytes of the ranges that are not complete yet. */
-  #heldBytes = 0;
+  /** The same for the time of the reads. A count or a compare takes time and returns nothing. */
+  #turnMs = 0;
   #uncountedReads = 0;
-  #longRanges = 0;
-  readonly #waitingRanges = new Set<WaitingRange>();
+  /** Whether `#beginWaiting` will run in this turn or the next. */
+  #isDue = false;
+  #isTickSet = false;
 
-  constructor(clock: Clock, inflightMaxBytes: number, limits: PacerLimits) {
+  constructor(clock: Clock, memory: ReadMemory, limits: PacerLimits) {
     this.#clock = clock;
+    this.#memory = memory;
     this.#limits = limits;
-    this.#maxBytes = inflightMaxBytes * limits.readMemoryShare;
   }
 
-  /** Runs the read at once if there is room, otherwise later. Rejects with a ReplicaError at the deadline. */
-  run<T>({ deadlineMs, isComposite = false }: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
-    if (this.#waiting.size === 0) {
-      if (!this.#hasRoom) this.#clock.soon(this.#nextTurn);
-      else if (this.#uncountedReads >= UNCOUNTED_READS_MAX) this.#beginWhenCounted();
-      else return this.#begin(read, isComposite);
-    }
+  /**
+   * Runs the read at once if there is room, otherwise later. Rejects with a ReplicaError at the deadline. `isSmall` is called
+   * only if the read has to wait.
+   */
+  run<T>(
+    { deadlineMs, isComposite = false }: Omit<PacedOptions, "ranges">,
+    isSmall: () => boolean,
+    read: () => T | Promise<T>,
+  ): T | Promise<T> {
+    if (!this.#hasWaiting && this.#hasRoom) {
+      if (this.#uncountedReads < UNCOUNTED_READS_MAX) return this.#begin(read, isComposite);
+      this.#setWhenCounted();
+    } else this.#setNextTurn();
     return new Promise<T>((resolve, reject) => {
       const begin = (): void => resolve((async () => this.#begin(read, isComposite))());
-      this.#waiting.add({ deadlineMs, begin, reject });
+      this.#arrived.add({ deadlineMs, isSmall, begin, reject });
     });
   }
 
-  /** Whether more ranges wait than may go on at a time. */
-  get hasRangeBacklog(): boolean {
-    return this.#waitingRanges.size > this.#limits.longRangesMax;
-  }
-
   /** Counts a key-value that was read. Returns its size in memory. */
-  count({ key, value }: KeyValue): number {
-    const bytes = key.length + value.length + KEY_VALUE_OVERHEAD_BYTES;
+  count(keyValue: KeyValue): number {
+    const bytes = memoryOf(keyValue);
     this.#turnBytes += bytes;
     return bytes;
   }
 
-  /**
-   * Waits until a range that has read `heldBytes` may go on collecting keys in further turns. Few do so at a time, because
-   * each may grow to a whole response. Call the returned function when the range has ended. Rejects with a ReplicaError after
-   * the deadline.
-   */
-  async continueRange(heldBytes: number, deadlineMs: number): Promise<() => void> {
-    this.#heldBytes += heldBytes;
-    if (this.#longRanges < this.#limits.longRangesMax) this.#longRanges++;
-    else {
-      const lateMs = (this.#clock.nowMs() + deadlineMs) / 2;
-      try {
-        await new Promise<void>((begin, reject) =>
-          this.#waitingRanges.add({ deadlineMs, lateMs, begin, reject }),
-        );
-      } catch (thrown) {
-        this.#heldBytes -= heldBytes;
-        throw thrown;
-      }
-    }
-    return () => {
-      this.#heldBytes -= heldBytes;
-      const next = this.#takeNextRange();
-      if (next === undefined) this.#longRanges--;
-      else next.begin();
-    };
+  get #hasWaiting(): boolean {
+    return this.#arrived.size + this.#large.size > 0;
   }
 
-  /**
-   * Takes the oldest range that is not late, or else the newest. Under overload, the oldest of all is always close to its
-   * deadline, so no range would finish.
-   */
-  #takeNextRange(): WaitingRange | undefined {
-    const nowMs = this.#clock.nowMs();
-    let next: WaitingRange | undefined;
-    for (const range of this.#waitingRanges) {
-      if (range.deadlineMs <= nowMs) {
-        this.#waitingRanges.delete(range);
-        range.reject(expiredError());
-      } else if (next === undefined || next.lateMs <= nowMs) next = range;
-    }
-    if (next !== undefined) this.#waitingRanges.delete(next);
-    return next;
+  get #hasRoom(): boolean {
+    const { readTurnMaxBytes, readTurnMaxMs } = this.#limits;
+    return this.#turnBytes < readTurnMaxBytes && this.#turnMs < readTurnMaxMs && this.#memory.mayBegin;
   }
 
   #begin<T>(read: () => T | Promise<T>, isComposite: boolean): T | Promise<T> {
     if (isComposite) this.#uncountedReads++;
-    return read();
-  }
-
-  #beginWhenCounted(): void {
-    if (this.#clock.afterPromises === undefined) this.#clock.soon(this.#beginWaiting);
-    else this.#clock.afterPromises(this.#beginWaiting);
-  }
-
-  get #hasRoom(): boolean {
-    if (this.#turnBytes >= this.#limits.readTurnMaxBytes) return false;
-    return this.unsentBytes() + this.#heldBytes < this.#maxBytes;
+    const startMs = this.#clock.nowMs();
+    const result = read();
+    this.#turnMs += this.#clock.nowMs() - startMs;
+    return result;
   }
 
   readonly #nextTurn = (): void => {
     this.#turnBytes = 0;
+    this.#turnMs = 0;
+    for (const read of this.#large.takeExpired(this.#clock.nowMs())) read.reject(waitExpiredError());
     this.#beginWaiting();
   };
 
   readonly #beginWaiting = (): void => {
     const nowMs = this.#clock.nowMs();
+    this.#isDue = false;
     this.#uncountedReads = 0;
-    for (const read of this.#waiting) {
+    while (this.#hasWaiting && this.#hasRoom) {
       if (this.#uncountedReads >= UNCOUNTED_READS_MAX) {
-        this.#beginWhenCounted();
+        this.#setWhenCounted();
         return;
       }
-      if (read.deadlineMs <= nowMs) read.reject(expiredError());
-      else if (this.#hasRoom) read.begin();
-      else continue;
-      this.#waiting.delete(read);
+      const read = this.#large.take(nowMs) ?? this.#takeArrived();
+      if (read.deadlineMs <= nowMs) read.reject(waitExpiredError());
+      else read.begin();
     }
-    if (this.#waiting.size === 0) return;
-    if (this.#turnBytes > 0) this.#clock.soon(this.#nextTurn);
-    else this.#clock.after(this.#limits.tickMs, this.#nextTurn);
+    this.#beginSmall();
+    if (!this.#hasWaiting) return;
+    if (this.#memory.mayBegin || this.#arrived.size > 0) this.#setNextTurn();
+    else this.#setTick();
   };
+
+  #beginSmall(): void {
+    const startMs = this.#clock.nowMs();
+    for (let checks = 0; checks < TURN_CHECKS_MAX && this.#arrived.size > 0; checks++) {
+      const read = this.#takeArrived();
+      if (this.#memory.mayBeginSmall && mayPass(read)) read.begin();
+      else this.#large.add(read, startMs);
+      if (this.#clock.nowMs() - startMs >= this.#limits.readTurnMaxMs) return;
+    }
+  }
+
+  #takeArrived(): WaitingRead {
+    const [read] = this.#arrived;
+    this.#arrived.delete(read!);
+    return read!;
+  }
+
+  #setWhenCounted(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    const startMs = this.#clock.nowMs();
+    const counted = (): void => {
+      this.#turnMs += this.#clock.nowMs() - startMs;
+      this.#beginWaiting();
+    };
+    if (this.#clock.afterPromises === undefined) this.#clock.soon(counted);
+    else this.#clock.afterPromises(counted);
+  }
+
+  #setNextTurn(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#clock.soon(this.#nextTurn);
+  }
+
+  /** No event tells that a deadline has passed, or that callers have received their responses. */
+  #setTick(): void {
+    if (this.#isTickSet) return;
+    this.#isTickSet = true;
+    this.#clock.after(this.#limits.tickMs, () => {
+      this.#isTickSet = false;
+      if (!this.#isDue) this.#nextTurn();
+    });
+  }
 }
 
-function expiredError(): ReplicaError {
-  return new ReplicaError(
-    "deadline-exceeded",
-    "the read waited for other large reads until its deadline: read less at once, or spread the reads over the members",
-  );
+function mayPass({ isSmall }: WaitingRead): boolean {
+  try {
+    return isSmall();
+  } catch {
+    // The read uses the same store, and reports the error to its caller.
+    return true;
+  }
 }

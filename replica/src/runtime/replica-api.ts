@@ -3,7 +3,13 @@ import type { ReadAction } from "../access/needs.ts";
 import type { Issuer } from "../apply/access-change.ts";
 import type { Role as AccessRole, User } from "../apply/access-records.ts";
 import type { Invitation, MemberRecord } from "../apply/member-records.ts";
-import type { TxnOperation, WriteOperation, WriteRefusal, WriteResult } from "../apply/operation.ts";
+import type {
+  RangeOperation,
+  TxnOperation,
+  WriteOperation,
+  WriteRefusal,
+  WriteResult,
+} from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import type { MemberId, Role } from "../raft/types.ts";
@@ -67,9 +73,12 @@ export interface ReadOptions extends CallOptions {
   readonly minRevision: bigint;
 }
 
-export interface PacedOptions extends CallOptions {
+export interface PacedOptions {
+  readonly deadlineMs: number;
   /** Whether operations follow the first one in promise callbacks, as in a transaction. */
   readonly isComposite?: boolean;
+  /** All keys that the read may return. Called only if the read has to wait. */
+  readonly ranges: () => readonly RangeOperation[];
 }
 
 /** The fields of every response header. Cheap to create. */
@@ -278,6 +287,10 @@ export interface StateReads {
   readonly user?: string | undefined;
   /** Runs `read` when other reads leave enough memory, usually at once. After a wait it sees a newer state. */
   whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T>;
+  /** Waits until a range that holds `heldBytes` may collect more keys with `rangeStep`. The result leaves the place. */
+  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void>;
+  /** For a read in steps without a place. The result waits for the turn of the next step, or for the deadline. */
+  openScan(deadlineMs: number): () => Promise<void>;
   /** Synchronous. An undefined `revision` stands for the newest. Throws ReplicaError compacted or future-revision. */
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined;
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer>;

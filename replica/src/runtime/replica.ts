@@ -20,6 +20,8 @@ import type { RuntimeLimits } from "./limits.ts";
 import { LocalLeases } from "./local-leases.ts";
 import { LongReads, revisionRefusalError } from "./long-reads.ts";
 import { changeMembership, listMembers, transferLeadership } from "./member-admin.ts";
+import { RangePlaces } from "./range-places.ts";
+import { ReadMemory } from "./read-memory.ts";
 import { ReadPacer } from "./read-pacer.ts";
 import type { Cuts } from "./readiness.ts";
 import type {
@@ -48,6 +50,8 @@ import type {
 } from "./replica-api.ts";
 import { ReplicaError } from "./replica-api.ts";
 import { replicaStatus } from "./replica-status.ts";
+import { ScanTurns } from "./scan-turns.ts";
+import { isSmallRead } from "./small-read.ts";
 import { LEAKING_STORE } from "./store-renewal.ts";
 import { writeUnrefused } from "./write-unrefused.ts";
 
@@ -70,7 +74,10 @@ interface ReplicaParts {
 
 /** Serves the RPC layer with the member that runs in this replica, if there is one. */
 export class Replica implements ReplicaApi, StateReads {
-  readonly readPacer: ReadPacer;
+  readonly readMemory: ReadMemory;
+  readonly #readPacer: ReadPacer;
+  readonly #scanTurns: ScanTurns;
+  readonly #rangePlaces: RangePlaces;
   readonly #parts: ReplicaParts;
   readonly #lifecycle: Lifecycle;
   readonly #longReads: LongReads;
@@ -80,8 +87,15 @@ export class Replica implements ReplicaApi, StateReads {
     this.#parts = parts;
     this.#lifecycle = parts.lifecycle;
     const { clock, config, limits } = parts;
-    this.readPacer = new ReadPacer(clock, config.inflightMaxBytes, limits);
-    this.#longReads = new LongReads(clock, config.responseMaxBytes, limits, this.readPacer);
+    this.readMemory = new ReadMemory(config.inflightMaxBytes, limits);
+    this.#readPacer = new ReadPacer(clock, this.readMemory, limits);
+    this.#scanTurns = new ScanTurns(clock);
+    this.#rangePlaces = new RangePlaces(clock, this.readMemory, limits);
+    this.#longReads = new LongReads(clock, config.responseMaxBytes, limits, {
+      pacer: this.#readPacer,
+      places: this.#rangePlaces,
+      scans: this.#scanTurns,
+    });
   }
 
   /** Writes that are proposed and not answered yet. */
@@ -230,18 +244,32 @@ export class Replica implements ReplicaApi, StateReads {
 
   whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T> {
     const member = this.#lifecycle.expectMember();
-    return this.readPacer.run(options, () => {
+    const isSmall = (): boolean =>
+      isSmallRead(
+        this.#lifecycle.expectMember().machine.store,
+        options.ranges(),
+        this.#parts.limits.smallReadMaxBytes,
+      );
+    return this.#readPacer.run(options, isSmall, () => {
       // The read index is not valid for the empty store of a new member.
       if (this.#lifecycle.expectMember() === member) return read();
       throw new ReplicaError("not-ready", "this replica was reset while the read waited: use another one");
     });
   }
 
+  openScan(deadlineMs: number): () => Promise<void> {
+    return this.#scanTurns.open(deadlineMs);
+  }
+
+  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void> {
+    return this.#rangePlaces.take(heldBytes, deadlineMs);
+  }
+
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {
     const answer = this.#lifecycle.expectMember().machine.store.get(key, revision);
     if (answer === undefined) return undefined;
     if ("reason" in answer) throw revisionRefusalError(answer);
-    this.readPacer.count(answer);
+    this.#readPacer.count(answer);
     return answer;
   }
 
@@ -256,7 +284,7 @@ export class Replica implements ReplicaApi, StateReads {
   rangeStep(query: RangeQuery): RangeStep {
     const step = this.#lifecycle.expectMember().machine.store.rangeStep(query);
     if ("reason" in step) throw revisionRefusalError(step);
-    for (const keyValue of step.keyValues) this.readPacer.count(keyValue);
+    for (const keyValue of step.keyValues) this.#readPacer.count(keyValue);
     return step;
   }
 

@@ -1466,7 +1466,8 @@ export declare const KvService: GenService<{
   },
   /**
    * RangeStream returns all keys of a range at one revision, in any number of messages, at the caller's pace. It fails
-   * with REASON_COMPACTED if the revision is compacted in the meantime.
+   * with REASON_COMPACTED if the revision is compacted in the meantime, and with REASON_LIMIT_EXCEEDED if other streams
+   * take too much memory. Range can then read the rest in pages.
    *
    * @generated from rpc rstore.v1.KvService.RangeStream
    */

@@ -1,0 +1,177 @@
+import { create } from "@bufbuild/protobuf";
+import { RangeRequestSchema as EtcdRange, TxnRequestSchema as EtcdTxn } from "@rstore/proto/etcd/rpc";
+import {
+  BatchRequestSchema,
+  CompactRequestSchema,
+  GetRequestSchema,
+  PutRequestSchema,
+  RangeRequestSchema,
+  RangeStreamRequestSchema,
+  TxnRequestSchema,
+} from "@rstore/proto/rstore/v1/kv";
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { Answers } from "../etcd/answers.ts";
+import type { EtcdParts } from "../etcd/etcd-parts.ts";
+import { KvCalls as EtcdCalls } from "../etcd/kv-calls.ts";
+import { Store } from "../mvcc/store.ts";
+import { limits as runtimeLimits } from "../runtime/limits.ts";
+import { openLoneMember } from "../runtime/lone-member-harness.ts";
+import type { Replica } from "../runtime/replica.ts";
+import { testLimits } from "./fake-replica.ts";
+import { KvCalls } from "./kv-calls.ts";
+import { replicaOf } from "./member-harness.ts";
+import { until } from "./rpc-harness.ts";
+
+const mib = 1024 * 1024;
+const limits = {
+  ...testLimits,
+  batchMaxOperations: 10_000,
+  requestMaxBytes: 2 * mib,
+  responseMaxBytes: 1.5 * mib,
+  inflightMaxBytes: 16 * mib,
+};
+const call = { deadlineMs: Number.POSITIVE_INFINITY };
+const large = { key: Buffer.from("l"), rangeEnd: Buffer.from("m") };
+const many = { key: Buffer.from("n"), rangeEnd: Buffer.from("o") };
+const none = { key: Buffer.from("x"), rangeEnd: Buffer.from("y") };
+
+let lone: Awaited<ReturnType<typeof openLoneMember>>;
+const realNow = performance.now.bind(performance);
+let skippedMs = 0;
+let api: Replica;
+let kv: KvCalls;
+let etcd: EtcdCalls;
+
+const operations = (count: number, kind: string, value: object): never[] =>
+  Array(count).fill({ operation: { case: kind, value } }) as never[];
+const batch = (list: never[]) => kv.batch(create(BatchRequestSchema, { operations: list }), call);
+const txn = (success: never[]) => kv.txn(create(TxnRequestSchema, { success }), call);
+
+beforeAll(async () => {
+  lone = await openLoneMember({ support: { clusterVersionSupported: 3 } });
+  await until(() => lone.member.clusterVersion.applied === 3, "cluster version 3");
+  api = replicaOf(lone);
+  kv = new KvCalls(api, limits);
+  etcd = new EtcdCalls({ api, limits } as unknown as EtcdParts, new Answers(256 * mib));
+  await batch(operations(1, "put", { key: large.key, value: Buffer.alloc(mib) }));
+  await batch(
+    Array.from({ length: 2500 }, (_, n) => operations(1, "put", { key: Buffer.from(`n${n}`) })).flat(),
+  );
+});
+beforeEach(() => {
+  vi.restoreAllMocks();
+  vi.spyOn(performance, "now").mockImplementation(() => realNow() + skippedMs);
+});
+afterAll(() => {
+  vi.restoreAllMocks();
+  return lone.close();
+});
+
+/** The most steps of ranges in one turn of the event loop, without first steps. With `stepMs`, all steps, which take this time. */
+async function mostStepsInTurn(run: () => Promise<unknown>, stepMs = 0): Promise<number> {
+  const { rangeStep } = Store.prototype;
+  let steps = 0;
+  let most = 0;
+  vi.spyOn(Store.prototype, "rangeStep").mockImplementation(function (this: Store, query) {
+    skippedMs += stepMs;
+    if (stepMs > 0 || !many.key.equals(query.start)) most = Math.max(most, ++steps);
+    return rangeStep.call(this, query);
+  });
+  let isDone = false;
+  const done = run().finally(() => {
+    isDone = true;
+  });
+  for (; !isDone; steps = 0) await new Promise(setImmediate);
+  await done;
+  expect(most).toBeGreaterThan(0);
+  return most;
+}
+
+it.each<[string, () => Promise<unknown>]>([
+  ["counts", () => kv.range(create(RangeRequestSchema, { ...many, countOnly: true }), call)],
+  [
+    "of etcd's pages, which count the other keys,",
+    () => etcd.range(create(EtcdRange, { ...many, limit: 1n }), call),
+  ],
+  [
+    "of etcd's ranges with a filter",
+    () => etcd.range(create(EtcdRange, { ...many, maxModRevision: 1n }), call),
+  ],
+  ["of etcd's lists", () => etcd.range(create(EtcdRange, many), call)],
+])("of 40 %s at once, few take a step in each turn", async (_, read) => {
+  expect(await mostStepsInTurn(() => Promise.all(Array.from({ length: 40 }, read)))).toBeLessThanOrEqual(
+    8 + runtimeLimits.longRangesMax,
+  );
+});
+
+it.each<[string, () => Promise<unknown>]>([
+  ["a batch", () => batch(operations(8, "range", none))],
+  ["a transaction", () => txn(operations(8, "range", none))],
+  [
+    "etcd's transaction",
+    () =>
+      etcd.txn(
+        create(EtcdTxn, { success: Array(8).fill({ request: { case: "requestRange", value: none } }) }),
+        call,
+      ),
+  ],
+])("%s with many slow reads lets other calls run", async (_, read) => {
+  const most = await mostStepsInTurn(read, runtimeLimits.readTurnMaxMs + 1);
+  expect(most).toBeLessThanOrEqual(2);
+});
+
+it.each(["get", "range"] as const)(
+  "a batch stops reading when the results of %s no longer fit",
+  async (kind) => {
+    const reads = vi.spyOn(api, kind);
+    const { results } = await batch(operations(200, kind, large));
+    expect(reads).toHaveBeenCalledTimes(65);
+    expect(results[0]?.result.case).toBe(kind);
+    expect(results.at(-1)?.result.value).toMatchObject({ detail: { subject: "response_max_bytes" } });
+  },
+);
+
+it.each(["get", "range"])(
+  "a transaction that a compaction starts again has room for its %s",
+  async (kind) => {
+    const range = api.range.bind(api);
+    const ranges = vi.spyOn(api, "range").mockImplementation(async (request, options) => {
+      if (none.key.equals(request.start)) {
+        ranges.mockRestore();
+        await kv.put(create(PutRequestSchema, { key: Buffer.from("a") }), call);
+        await kv.compact(create(CompactRequestSchema, { revision: api.answerState().revision }), call);
+      }
+      return range(request, options);
+    });
+    const before = api.answerState().revision;
+    const { revision } = await txn([...operations(1, kind, large), ...operations(1, "range", none)]);
+    expect(revision).toBe(before + 1n);
+  },
+);
+
+it("paused range streams share a limit, which spares small ones, and release it however they end", async () => {
+  const begin = async (range: object) => {
+    const abort = new AbortController();
+    const stream = kv
+      .rangeStream(create(RangeStreamRequestSchema, { range }), call, abort.signal)
+      [Symbol.asyncIterator]();
+    await stream.next();
+    return { abort, stream };
+  };
+  for (let round = 0; round < 2; round++) {
+    const [first, second] = [await begin(large), await begin(large)];
+    await expect(begin(large)).rejects.toMatchObject({ detail: { subject: "range_streams_max_bytes" } });
+    await begin({ ...large, keysOnly: true });
+    first.abort.abort();
+    await second.stream.next();
+  }
+});
+
+it("a read that has waited is not answered from the store of another member", async () => {
+  const unsent = vi.spyOn(api.readMemory, "unsentBytes").mockReturnValue(Number.POSITIVE_INFINITY);
+  const read = kv.get(create(GetRequestSchema, { key: large.key }), call);
+  await until(() => unsent.mock.calls.length > 0, "a waiting read");
+  vi.spyOn(lone.lifecycle, "expectMember").mockReturnValue({ machine: lone.member.machine } as never);
+  unsent.mockRestore();
+  await expect(read).rejects.toThrow("was reset while the read waited");
+});

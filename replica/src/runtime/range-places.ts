@@ -1,0 +1,85 @@
+import type { Clock } from "./clock.ts";
+import { DeadlineQueue } from "./deadline-queue.ts";
+import type { RuntimeLimits } from "./limits.ts";
+import { type ReadMemory, waitExpiredError } from "./read-memory.ts";
+import type { ReplicaError } from "./replica-api.ts";
+
+type PlaceLimits = Pick<RuntimeLimits, "tickMs" | "longRangesMax">;
+
+interface WaitingRange {
+  readonly deadlineMs: number;
+  readonly begin: () => void;
+  readonly reject: (error: ReplicaError) => void;
+}
+
+/** Lets few ranges at a time collect keys in several turns of the event loop, because each may grow to a whole response. */
+export class RangePlaces {
+  readonly #clock: Clock;
+  readonly #memory: ReadMemory;
+  readonly #limits: PlaceLimits;
+  readonly #waiting = new DeadlineQueue<WaitingRange>();
+  #taken = 0;
+  #isTickSet = false;
+
+  constructor(clock: Clock, memory: ReadMemory, limits: PlaceLimits) {
+    this.#clock = clock;
+    this.#memory = memory;
+    this.#limits = limits;
+  }
+
+  /** Whether more ranges wait than there are places. */
+  get hasBacklog(): boolean {
+    return this.#waiting.size > this.#limits.longRangesMax;
+  }
+
+  /**
+   * Waits for a place for a range that has read `heldBytes`. Call the returned function once, when the range stops growing.
+   * Rejects with a ReplicaError after the deadline.
+   */
+  async take(heldBytes: number, deadlineMs: number): Promise<() => void> {
+    if (this.#waiting.size === 0 && this.#isFree) {
+      this.#taken++;
+      return this.#leave;
+    }
+    this.#memory.waitingBytes += heldBytes;
+    try {
+      await new Promise<void>((begin, reject) => {
+        this.#waiting.add({ deadlineMs, begin, reject }, this.#clock.nowMs());
+        this.#setTick();
+      });
+      return this.#leave;
+    } finally {
+      this.#memory.waitingBytes -= heldBytes;
+    }
+  }
+
+  get #isFree(): boolean {
+    return this.#taken < this.#limits.longRangesMax && this.#memory.mayContinue;
+  }
+
+  readonly #leave = (): void => {
+    this.#taken--;
+    // By the next turn, the response of this range is counted.
+    if (this.#waiting.size > 0) this.#clock.soon(this.#beginWaiting);
+  };
+
+  readonly #beginWaiting = (): void => {
+    const nowMs = this.#clock.nowMs();
+    for (const range of this.#waiting.takeExpired(nowMs)) range.reject(waitExpiredError());
+    while (this.#waiting.size > 0 && this.#isFree) {
+      this.#taken++;
+      this.#waiting.take(nowMs)?.begin();
+    }
+  };
+
+  /** No event tells that a deadline has passed, or that callers have received their responses. */
+  #setTick(): void {
+    if (this.#isTickSet || this.#waiting.size === 0) return;
+    this.#isTickSet = true;
+    this.#clock.after(this.#limits.tickMs, () => {
+      this.#isTickSet = false;
+      this.#beginWaiting();
+      this.#setTick();
+    });
+  }
+}

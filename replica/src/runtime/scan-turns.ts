@@ -1,0 +1,54 @@
+import type { Clock } from "./clock.ts";
+import { DeadlineQueue } from "./deadline-queue.ts";
+
+/** Most scans that take a step in one turn of the event loop. */
+const TURN_MAX_SCANS = 8;
+
+/**
+ * A scan takes this many steps in a row, and then queues again. With single steps, no scan would finish under overload.
+ * Without a limit, a few very long scans would block all others.
+ */
+const ROW_MAX_STEPS = 64;
+
+/**
+ * Shares the event loop among reads that visit many keys and keep few, such as counts. If each of a thousand took a step in
+ * every turn, a turn would be longer than the election timeout.
+ */
+export class ScanTurns {
+  readonly #clock: Clock;
+  readonly #waiting = new DeadlineQueue<{ readonly deadlineMs: number; readonly resume: () => void }>();
+  readonly #continuing: (() => void)[] = [];
+  #isDue = false;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The returned function waits until the scan may take its next step, or until the deadline, which the caller must check. */
+  open(deadlineMs: number): () => Promise<void> {
+    let steps = 0;
+    return () =>
+      new Promise((resume) => {
+        if (steps++ % ROW_MAX_STEPS > 0) this.#continuing.push(resume);
+        else this.#waiting.add({ deadlineMs, resume }, this.#clock.nowMs());
+        this.#setNextTurn();
+      });
+  }
+
+  #setNextTurn(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#clock.soon(this.#nextTurn);
+  }
+
+  readonly #nextTurn = (): void => {
+    const nowMs = this.#clock.nowMs();
+    this.#isDue = false;
+    for (const { resume } of this.#waiting.takeExpired(nowMs)) resume();
+    for (let scans = 0; scans < TURN_MAX_SCANS; scans++) {
+      const resume = this.#continuing.shift() ?? this.#waiting.take(nowMs)?.resume;
+      resume?.();
+    }
+    if (this.#continuing.length + this.#waiting.size > 0) this.#setNextTurn();
+  };
+}
