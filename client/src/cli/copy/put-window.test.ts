@@ -43,3 +43,15 @@ test("skipped values take no room in the window", async () => {
   for (let line = 2; line < 30; line++) await window.addNewest(line, large);
   expect(puts).toHaveLength(1);
 });
+
+test("a line with several keys, such as a revision, is done only when all of them are put", async () => {
+  const { window, puts } = await heldWindow();
+  for (const key of ["a", "b"]) await window.add(2, itemOf(key, key));
+  puts[0]!.end.resolve();
+  // This waits for the first put of the key.
+  await window.add(3, itemOf("a", ""));
+  expect(window.doneLine).toBe(1);
+  puts[1]!.end.resolve();
+  await window.settled();
+  expect(window.doneLine).toBe(3);
+});

@@ -39,7 +39,8 @@ export class PutWindow<T extends Item = Item> {
 
   /** All lines up to this one are imported. */
   get doneLine(): number {
-    return Math.min(this.#doneLine, (this.#failure?.line ?? Number.POSITIVE_INFINITY) - 1);
+    // Several puts may have the same line. A put that has failed stays pending.
+    return Math.min(this.#doneLine, (this.#pending[0]?.line ?? Number.POSITIVE_INFINITY) - 1);
   }
 
   get failedLine(): number | undefined {

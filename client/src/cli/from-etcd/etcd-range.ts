@@ -28,6 +28,11 @@ export interface StoredKey extends EtcdKey {
   readonly modRevision: bigint;
 }
 
+/** Copies the key and the value. They are views of a whole response, which they would keep in memory. */
+export function withOwnBytes<T extends EtcdKey>(item: T): T {
+  return { ...item, key: new Uint8Array(item.key), value: new Uint8Array(item.value) };
+}
+
 /** Adjacent keys, without the imported prefix. */
 interface KeyRun {
   readonly first: Uint8Array;

@@ -40,9 +40,11 @@ const progressAt = (revision: bigint): object => ({ header: { revision }, events
 const createdAt = (revision: bigint): object => ({ ...progressAt(revision), created: true });
 const refusedConnection = new ConnectError("connect ECONNREFUSED", Code.Unavailable);
 
-function putAt(revision: bigint): object {
+const putAt = (revision: bigint): object => changeAt(revision, Event_EventType.PUT);
+
+function changeAt(revision: bigint, type: Event_EventType): object {
   const kv = { key: Buffer.from("k"), value: Buffer.from("v"), lease: 0n, modRevision: revision };
-  return { header: { revision }, events: [{ type: Event_EventType.PUT, kv }] };
+  return { header: { revision }, events: [{ type, kv }] };
 }
 
 function followerOf(range: EtcdRange, revision: bigint, put = async (): Promise<void> => {}): Follower {
@@ -208,6 +210,61 @@ test("without progress answers, a follower ends when the last revisions changed 
   const follower = followerOf(range, 2n);
   await runUntil(follower, 9n);
   expect({ reads, problem: follower.problem }).toEqual({ reads: 2, problem: undefined });
+});
+
+describe.concurrent("a key that etcd creates and deletes in the last revisions does not stay in rstore", () => {
+  const deleteAt = (revision: bigint): object => changeAt(revision, Event_EventType.DELETE);
+
+  /** Follows revisions 3 to 5. Revision 3 changes another key. Resolves to whether rstore has the key "k". */
+  async function hasKey(watch: Watch, onRead: () => void, held?: Promise<void>): Promise<boolean> {
+    const keys = new Set<string>();
+    const window = new PutWindow<Change>(async ({ key, isDeleted }) => {
+      await held;
+      keys[isDeleted ? "delete" : "add"](Buffer.from(key).toString());
+    });
+    await window.add(3, { key: Buffer.from("other"), value: Buffer.from("v"), lease: 0n, isDeleted: false });
+    async function revision(): Promise<bigint> {
+      // The comparison of revisions 3 and 5 ends within this turn of the event loop.
+      setImmediate(onRead);
+      return 5n;
+    }
+    await runUntil(
+      new Follower(etcdWith(watch, { revision, changes: async function* () {} }), window, 3n),
+      5n,
+    );
+    return keys.has("k");
+  }
+
+  test("if its put waits for rstore", async () => {
+    const read = Promise.withResolvers<void>();
+    const watch: Watch = async function* () {
+      yield* [putAt(4n), deleteAt(5n)];
+    };
+    expect(await hasKey(watch, read.resolve, read.promise)).toBe(false);
+  }, 30_000);
+
+  test("if the watch reports it after these revisions were skipped", async () => {
+    const read = Promise.withResolvers<void>();
+    const watch: Watch = async function* () {
+      await read.promise;
+      yield* [putAt(4n), deleteAt(5n)];
+    };
+    expect(await hasKey(watch, read.resolve)).toBe(false);
+  }, 30_000);
+});
+
+test("a change that waits for rstore does not keep its whole message in memory", async () => {
+  const message = new Uint8Array(1_000);
+  const kv = { key: message.subarray(0, 1), value: message.subarray(1, 3), lease: 0n, modRevision: 3n };
+  const range = etcdWith(async function* () {
+    yield { events: [{ type: Event_EventType.PUT, kv }] };
+  });
+  const sizes: number[] = [];
+  const window = new PutWindow<Change>(async ({ key, value }) => {
+    sizes.push(key.buffer.byteLength, value.buffer.byteLength);
+  });
+  await runUntil(new Follower(range, window, 2n), 3n);
+  expect(sizes).toEqual([1, 2]);
 });
 
 test("without progress answers, a follower reports that its revision is compacted", async () => {

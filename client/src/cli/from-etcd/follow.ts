@@ -8,7 +8,7 @@ import type { PutWindow } from "../copy/put-window.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { AdvisedError } from "./advised-error.ts";
 import { CompactedError, problemOf } from "./etcd-client.ts";
-import type { EtcdRange } from "./etcd-range.ts";
+import { type EtcdRange, withOwnBytes } from "./etcd-range.ts";
 import type { Change } from "./mirror.ts";
 
 /** Interval of progress requests. */
@@ -31,6 +31,8 @@ export class Follower {
   readonly #window: PutWindow<Change>;
   /** All changes up to this revision were received. */
   #received: bigint;
+  /** The revision of the last change that was passed to the window. It exceeds `#received` in the middle of a message. */
+  #taken = 0n;
   /** The value of `#received` when the window was last found idle. */
   #written: bigint;
   /** The newest revision in a message of the watch. */
@@ -81,7 +83,8 @@ export class Follower {
 
   /**
    * Runs until rstore has all changes up to `until`, and no later ones, or until `isOver`. Both are evaluated
-   * several times a second. Throws CompactedError if etcd has compacted changes that were not received.
+   * several times a second. Throws CompactedError if etcd has compacted changes that were not received, and
+   * AnswerTooLargeError if it does not split a large message.
    */
   async run(until: () => bigint | undefined, isOver: () => boolean): Promise<void> {
     const ending = new AbortController();
@@ -101,18 +104,24 @@ export class Follower {
 
   /**
    * etcd's gRPC proxy ignores progress requests, so a watch can't tell that the last revisions changed none of its keys.
-   * This finds it out by reading the keys at both revisions.
+   * This finds it out by reading the keys at both revisions. These reads miss a key that was created and deleted in between,
+   * so rstore must get either all changes of the skipped revisions or none.
    */
   async #skipQuietRevisions(until: () => bigint | undefined, signal: AbortSignal): Promise<void> {
     for (;;) {
       const [from, to] = [this.#received, until()];
       await pause(stalledMs, undefined, { signal }).catch(() => {});
       if (signal.aborted) return;
-      if (to === undefined || from !== this.#received || from >= to) continue;
+      if (to === undefined || !this.#isAt(from) || from >= to) continue;
       if ((await this.#range.revision()) < to) continue;
       const isQuiet = await isEmpty(this.#range.changes(from, to));
-      if (isQuiet && from === this.#received) this.#received = to;
+      if (isQuiet && this.#isAt(from)) this.#received = to;
     }
+  }
+
+  /** Whether the window has got all changes up to a revision, and no later one. */
+  #isAt(revision: bigint): boolean {
+    return this.#received === revision && this.#taken <= revision;
   }
 
   /**
@@ -139,6 +148,8 @@ export class Follower {
       try {
         const requests = this.#requests(ending, isDone);
         for await (const response of this.#range.client.watch(requests, ending.signal)) {
+          // The revisions of this message may have been skipped meanwhile.
+          if (isDone()) break;
           await this.#take(response, until());
           failedMs = undefined;
           this.#problem = undefined;
@@ -186,7 +197,9 @@ export class Follower {
     if (this.#window.isIdle) this.#written = this.#received;
     for (const { kv, isDeleted } of newestOfEach(events, until)) {
       this.#changes++;
-      await this.#window.addNewest(Number(kv.modRevision), { ...this.#range.name(kv), isDeleted });
+      this.#taken = kv.modRevision;
+      const change = withOwnBytes({ ...this.#range.name(kv), isDeleted });
+      await this.#window.addNewest(Number(kv.modRevision), change);
     }
     const last = events.at(-1)?.kv?.modRevision;
     const sent = last === undefined ? this.#announced : fragment ? last - 1n : last;

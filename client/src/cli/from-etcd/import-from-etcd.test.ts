@@ -166,6 +166,16 @@ test.each([
   },
 );
 
+test("a follower deletes a key without reading its value", async () => {
+  const get = vi.spyOn(Keyspace.prototype, "get");
+  onTestFinished(() => void vi.restoreAllMocks());
+  from.put("a", "1");
+  from.onWatch = () => from.delete("a");
+  expect(await run("--until-revision", "3")).toMatchObject({ code: 0 });
+  expect(await contents()).toEqual({});
+  expect(get).not.toHaveBeenCalled();
+});
+
 test("a follower writes a key that changes often without reading it again", async () => {
   const get = vi.spyOn(Keyspace.prototype, "get");
   onTestFinished(() => void vi.restoreAllMocks());
@@ -563,6 +573,18 @@ describe("when etcd compacts the revision that is read", () => {
     };
     expect(await run()).toMatchObject({ code: 1, stderr: expect.stringContaining("stop the programs") });
   });
+});
+
+test("an import copies all keys again if a message of its watch is too large, as from etcd's gRPC proxy", async () => {
+  from.put("a", "1");
+  from.onWatch = () => {
+    from.put("a", "2");
+    const message = "message size 80026324 is larger than configured readMaxBytes 67108864";
+    throw new ConnectError(message, Code.ResourceExhausted);
+  };
+  const stderr = expect.stringMatching(/comparing all keys again.*gRPC proxy/);
+  expect(await run("--until-revision", "3")).toMatchObject({ code: 0, stderr });
+  expect(await contents()).toEqual({ a: "2" });
 });
 
 describe("--until-revision", () => {

@@ -6,7 +6,7 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { LeaseCalls } from "../lease/lease-calls.ts";
 import { plural } from "../plural.ts";
 import { AdvisedError } from "./advised-error.ts";
-import { CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
+import { AnswerTooLargeError, CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 import { Follower } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
@@ -35,6 +35,8 @@ const stoppedAdvice =
   "the import has stopped, and the keys that it has written stay in rstore. Fix the error below. Then, if no program writes to rstore yet, run the import again with --overwrite. It writes only what differs";
 const lostLeaseHint =
   "a lease expired in rstore but not in etcd, and rstore deleted its keys. If this happens again, rstore writes too slowly for the TTL of the lease: look for flush.slow in the logs of the replicas";
+const largeMessageNote =
+  "etcd has sent too many changes in one message: comparing all keys again. If this repeats behind etcd's gRPC proxy, which does not split messages, import from the members directly";
 const corruptWarning =
   'warning: etcd has the alarm CORRUPT: its members have different data, and the import copies and compares the data of the member that answers. Run "etcdctl endpoint hashkv --cluster", and import only from the members that have the hash of the majority';
 
@@ -313,8 +315,10 @@ class EtcdImport {
       if (!isLost) return this.#until;
       context.progress("a lease expired in rstore but not in etcd: comparing all keys again");
     } catch (error) {
-      if (!(error instanceof CompactedError)) throw error;
-      context.progress(`etcd has compacted revision ${follower.received + 1n}: comparing all keys again`);
+      if (error instanceof AnswerTooLargeError) context.progress(largeMessageNote);
+      else if (error instanceof CompactedError) {
+        context.progress(`etcd has compacted revision ${follower.received + 1n}: comparing all keys again`);
+      } else throw error;
     } finally {
       this.#total.followed += follower.changes;
       mirror.reach(follower.received);

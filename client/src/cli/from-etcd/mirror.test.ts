@@ -17,7 +17,7 @@ test.each([
   const puts: string[] = [];
   const keyspace = {
     scan: keys,
-    put: async (key: Buffer) => ({ revision: BigInt(puts.push(key.toString())) }),
+    put: async (key: Uint8Array) => ({ revision: BigInt(puts.push(Buffer.from(key).toString())) }),
   };
   const leases = new LeaseCopies(
     { call: async () => ({ TTL: 60n, grantedTTL: 60n }) } as unknown as EtcdClient,
@@ -35,6 +35,28 @@ test.each([
   });
   expect(await mirror.copy(2n, () => {})).toMatchObject({ keys: 2, written: written.length });
   expect({ puts, ttlMs: leases.ttlLeastMs }).toEqual({ puts: written, ttlMs: 60_000 });
+});
+
+test("a write of a copy does not keep its whole page in memory", async () => {
+  const page = new Uint8Array(1_000);
+  async function* keys() {
+    yield { key: page.subarray(0, 1), value: page.subarray(1, 3), lease: 0n, modRevision: 2n };
+  }
+  const sizes: number[] = [];
+  async function put(key: Uint8Array, value: Uint8Array): Promise<object> {
+    sizes.push(key.buffer.byteLength, value.buffer.byteLength);
+    return { revision: 1n };
+  }
+  await new Mirror({
+    range: { keys } as unknown as EtcdRange,
+    client: { prefix: () => ({ put, scan: async function* () {} }) } as unknown as Client,
+    destination: new Uint8Array(0),
+    leases: {} as LeaseCopies,
+    deleteExtra: false,
+    patienceMs: 60_000,
+    onSilence: () => {},
+  }).copy(2n, () => {});
+  expect(sizes).toEqual([1, 2]);
 });
 
 test.each(["get", "put", "delete"])("a follower reports that its %s waits for rstore", async (method) => {

@@ -6,7 +6,7 @@ import type { KeyValue } from "../../types.ts";
 import { PutWindow } from "../copy/put-window.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom } from "../exit-codes.ts";
-import type { EtcdKey, EtcdRange, StoredKey } from "./etcd-range.ts";
+import { type EtcdKey, type EtcdRange, type StoredKey, withOwnBytes } from "./etcd-range.ts";
 import { KeyList } from "./key-list.ts";
 import type { LeaseCopies } from "./lease-copies.ts";
 import { mergeSides, type Sides } from "./merge-sides.ts";
@@ -323,8 +323,9 @@ export class Mirror {
     return undefined;
   }
 
-  /** Like `#replace`, but reads the key first, and leaves it if another program has written it. */
+  /** Like `#replace`, but finds the state of the key first, and leaves it if another program has written it. */
   async #replaceOwn(change: Change): Promise<KeyState | undefined> {
+    if (change.isDeleted) return this.#deleteOwn(change);
     const { keyValue } = await this.#silence
       .during(this.#rstore.get(change.key, { timeoutMs: this.#options.patienceMs }))
       .catch((error: unknown) => {
@@ -332,6 +333,20 @@ export class Mirror {
       });
     if (keyValue !== undefined && !this.#own.has(keyValue.modRevision)) return undefined;
     return this.#replace(change, stateOf(keyValue));
+  }
+
+  /**
+   * Gets the revision of the key from a condition that fails. A read would also fetch the value, which the window does not
+   * count in its limit of bytes.
+   */
+  async #deleteOwn(change: Change): Promise<KeyState | undefined> {
+    try {
+      return await this.#write(change, { expectedModRevision: 0n });
+    } catch (error) {
+      if (!(error instanceof RstoreError && error.reason === "compare-failed")) throw error;
+      const modRevision = error.facts.revision ?? 0n;
+      return this.#own.has(modRevision) ? this.#replace(change, { modRevision, hasLease: false }) : undefined;
+    }
   }
 
   async #write(change: Change, condition: { readonly expectedModRevision?: bigint } = {}): Promise<KeyState> {
@@ -369,7 +384,7 @@ const noBytes = new Uint8Array(0);
 function replacementOf(sides: KeySides): Replacement {
   const { key, left, right } = sides;
   return {
-    ...(left ?? { key, value: noBytes, lease: 0n }),
+    ...withOwnBytes(left ?? { key, value: noBytes, lease: 0n }),
     isDeleted: left === undefined,
     found: stateOf(right),
     wasSame: isSame(sides),

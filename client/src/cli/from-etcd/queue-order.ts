@@ -1,5 +1,5 @@
 import { mapKeyFrom } from "../../bytes.ts";
-import type { StoredKey } from "./etcd-range.ts";
+import { type StoredKey, withOwnBytes } from "./etcd-range.ts";
 
 interface Place {
   readonly original: StoredKey;
@@ -26,11 +26,7 @@ export class QueueOrder {
     if (id === undefined) return;
     const queue = mapKeyFrom(key.subarray(0, -id.length));
     const places = this.#queues.get(queue) ?? [];
-    // A copy, because the key and the value are views of a whole page.
-    places.push({
-      original: { ...original, key: Uint8Array.from(key), value: Uint8Array.from(original.value) },
-      copiedAt,
-    });
+    places.push({ original: withOwnBytes(original), copiedAt });
     this.#queues.set(queue, places);
   }
 
