@@ -142,6 +142,14 @@ export const limits = {
   /** Bytes of events that wait for one caller, and for all callers together. */
   watchStreamMaxBytes: 1024 * 1024,
   watchStreamsMaxBytes: 128 * 1024 * 1024,
+  /** After streams have taken this many bytes of events, the others wait for the next turn of the loop. */
+  watchTurnMaxBytes: 2 * 1024 * 1024,
+  /** A message up to this size never waits for memory. */
+  watchSmallMessageMaxBytes: 32 * 1024,
+  /** Bytes by which unsent messages together may exceed their streams' shares of `watchStreamsMaxBytes`. */
+  watchExcessMaxBytes: 32 * 1024 * 1024,
+  /** After this time, an unsent message no longer delays others. */
+  watchExcessMaxMs: 1000,
   /**
    * An interactive stream is sent a larger revision in several messages, because one revision may delete any number of
    * keys. 16 MiB are about 67,000 deleted keys, take about 40 MiB of memory, and need a tenth of a second to encode, which

@@ -2,7 +2,7 @@ import { textFromBytes } from "../mvcc/bytes.ts";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
-import { limits } from "./limits.ts";
+import { limits, type RuntimeLimits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
 import { ManualClock } from "./raft-loop-harness.ts";
 import type { ReplicaError, WatchStream } from "./replica-api.ts";
@@ -16,20 +16,24 @@ export class DeskHarness {
   readonly clock = new ManualClock();
   readonly store = new Store(new MemoryBackend());
   readonly failures: unknown[] = [];
-  readonly desk = new WatchDesk({
-    clock: this.clock,
-    config: watchConfig,
-    limits,
-    metrics: noMetrics,
-    machine: { store: this.store },
-    isLongCutOff: () => this.isLongCutOff,
-    needsSnapshot: () => this.needsSnapshot,
-    isDiskStalled: () => this.isDiskStalled,
-    failed: (error) => this.failures.push(error),
-  });
+  readonly desk: WatchDesk;
   isLongCutOff = false;
   needsSnapshot = false;
   isDiskStalled = false;
+
+  constructor(changedLimits: Partial<RuntimeLimits> = {}) {
+    this.desk = new WatchDesk({
+      clock: this.clock,
+      config: watchConfig,
+      limits: { ...limits, ...changedLimits },
+      metrics: noMetrics,
+      machine: { store: this.store },
+      isLongCutOff: () => this.isLongCutOff,
+      needsSnapshot: () => this.needsSnapshot,
+      isDiskStalled: () => this.isDiskStalled,
+      failed: (error) => this.failures.push(error),
+    });
+  }
 
   async put(key = "k"): Promise<void> {
     this.store.put({ ...anyPut(), key: Buffer.from(key) });

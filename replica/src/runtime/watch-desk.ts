@@ -9,6 +9,7 @@ import { ReplicaError, type WatchRequest, type WatchRequestTarget, type WatchStr
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
 import { TIMER_MAX_MS } from "./setting-types.ts";
 import type { StateMachine } from "./state-machine.ts";
+import { type PacedMessage, WatchPacer } from "./watch-pacer.ts";
 
 interface WatchDeskParts {
   readonly clock: Clock;
@@ -30,6 +31,7 @@ interface WatchDeskParts {
  * Older history is read in limited steps between turns, so a write never waits for a watch.
  */
 export class WatchDesk {
+  readonly pacer: WatchPacer;
   readonly #parts: WatchDeskParts;
   readonly #watches: Watches;
   readonly #streams = new Set<OpenStream>();
@@ -41,6 +43,7 @@ export class WatchDesk {
   constructor(parts: WatchDeskParts) {
     const { machine, limits } = parts;
     this.#parts = parts;
+    this.pacer = new WatchPacer(parts.clock, limits);
     this.#watches = new Watches(machine.store, { messageMaxBytes: limits.watchMessageMaxBytes });
   }
 
@@ -101,6 +104,18 @@ export class WatchDesk {
     this.#answerProgress();
     this.#continue();
     return isCancelled;
+  }
+
+  /** Undefined if the next output has no events. */
+  nextMessage({ call }: OpenStream): PacedMessage | undefined {
+    const bytes = call.nextBytes;
+    if (bytes === 0) return undefined;
+    const { watchStreamsMaxBytes, watchSmallMessageMaxBytes } = this.#parts.limits;
+    const shareBytes = Math.max(
+      watchSmallMessageMaxBytes,
+      Math.floor(watchStreamsMaxBytes / this.#streams.size),
+    );
+    return { bytes, excessBytes: Math.max(0, bytes - shareBytes) };
   }
 
   take({ call }: OpenStream): WatchOutput | WatchNote | undefined {
@@ -247,6 +262,8 @@ class OpenStream implements WatchStream<unknown> {
   #wake: () => void = () => {};
   #error: ReplicaError | undefined;
   #isClosed = false;
+  /** The message that waits for its turn, or that the caller is sending. */
+  #message: PacedMessage | undefined;
   cancelTimer: () => void = () => {};
 
   constructor(desk: WatchDesk, request: WatchRequest, options: Omit<WatchCallOptions, "wake">) {
@@ -256,9 +273,15 @@ class OpenStream implements WatchStream<unknown> {
   }
 
   async next(): Promise<WatchOutput | WatchNote | undefined> {
+    this.#endMessage();
     for (;;) {
       if (this.#error !== undefined) throw this.#error;
       if (this.#isClosed) return undefined;
+      const turn = this.#message === undefined ? this.#beginMessage() : undefined;
+      if (turn !== undefined) {
+        await turn;
+        continue;
+      }
       const output = this.#desk.take(this);
       if (output !== undefined) return output;
       if (this.call.watches.size === 0 && !this.request.isInteractive) return undefined;
@@ -268,13 +291,25 @@ class OpenStream implements WatchStream<unknown> {
     }
   }
 
+  #beginMessage(): Promise<void> | undefined {
+    this.#message = this.#desk.nextMessage(this);
+    return this.#message && this.#desk.pacer.begin(this.#message);
+  }
+
+  #endMessage(): void {
+    if (this.#message !== undefined) this.#desk.pacer.end(this.#message);
+    this.#message = undefined;
+  }
+
   add(target: WatchRequestTarget): void {
     if (!this.#isClosed) this.#desk.add(this, target);
   }
 
   cancel(id: number): boolean {
     if (this.#isClosed) return false;
+    const { nextBytes } = this.call;
     const isCancelled = this.#desk.cancel(this, id);
+    if (this.call.nextBytes !== nextBytes) this.#endMessage();
     this.#wake();
     return isCancelled;
   }
@@ -295,6 +330,7 @@ class OpenStream implements WatchStream<unknown> {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#endMessage();
     this.cancelTimer();
     this.#desk.closed(this);
     this.#wake();

@@ -26,6 +26,12 @@ export class OutputQueue {
     return this.#bytes;
   }
 
+  /** The size of the events of the output that `take` returns next. */
+  get nextBytes(): number {
+    const output = this.#outputs[this.#taken];
+    return output === undefined ? 0 : eventBytes(output);
+  }
+
   /** The watch whose last output was a part of a revision. The rest of the revision comes next. */
   get openId(): number | undefined {
     return this.#openId;

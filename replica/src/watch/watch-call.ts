@@ -77,6 +77,11 @@ export class WatchCall {
     return this.#bytes;
   }
 
+  /** The size of the events of the next output. */
+  get nextBytes(): number {
+    return this.#outputs.nextBytes;
+  }
+
   /** The watch with the rest of a revision whose first parts were already sent. */
   get openWatch(): Watch | undefined {
     const { openId } = this.#outputs;

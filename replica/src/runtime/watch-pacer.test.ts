@@ -1,0 +1,65 @@
+import { expect, test, vi } from "vitest";
+import { limits } from "./limits.ts";
+import { anyPut } from "./lone-member-harness.ts";
+import type { WatchStream } from "./replica-api.ts";
+import { collect, DeskHarness } from "./watch-desk-harness.ts";
+
+const valueBytes = 1024 * 1024;
+
+function open({ desk }: DeskHarness, key: string): WatchStream {
+  const range = { start: Buffer.from(key), end: undefined };
+  const target = { id: 1, range, start: undefined, previous: false, puts: true, deletes: true };
+  return desk.open({ targets: [target], progressIntervalMs: 60_000 });
+}
+
+/** Sends a large value to 20 streams, whose callers take it and then stop reading. Memory has room for four of them. */
+async function fanOut(watchStreamsMaxBytes = 0) {
+  const harness = new DeskHarness({
+    watchStreamsMaxBytes: watchStreamsMaxBytes + 1000,
+    watchExcessMaxBytes: 3.5 * valueBytes,
+  });
+  const turns = vi.spyOn(harness.clock, "soon");
+  const streams = Array.from({ length: 20 }, () => open(harness, "large"));
+  /** For each stream that has the value, the number of turns that were scheduled until then. */
+  const served: number[] = [];
+  const outputs = streams.map(async (stream) => {
+    await stream.next();
+    const output = await stream.next();
+    if (output !== undefined) served.push(turns.mock.calls.length);
+    return output;
+  });
+  harness.store.put({ ...anyPut(), key: Buffer.from("large"), value: Buffer.alloc(valueBytes) });
+  await harness.turn();
+  return { harness, streams, served, outputs };
+}
+
+test("streams get a large value in several turns, and do not wait for each other within their shares", async () => {
+  const { served } = await fanOut(limits.watchStreamsMaxBytes);
+  expect(served).toHaveLength(20);
+  expect(served.at(-1)).toBeGreaterThanOrEqual((20 * valueBytes) / limits.watchTurnMaxBytes - 1);
+});
+
+test("a value above the shares waits until other streams have sent it or are closed, and small events pass", async () => {
+  const { harness, streams, served } = await fanOut();
+  const small = collect(open(harness, "k"));
+  await harness.put("k");
+  expect(small).toEqual(["1 from 3", "1: 3=k"]);
+  expect(served).toHaveLength(4);
+  void streams[0]!.next();
+  streams[1]!.close();
+  await harness.clock.settle();
+  expect(served).toHaveLength(6);
+});
+
+test("callers that stop reading delay the others, and do not stop them", async () => {
+  const { harness, served } = await fanOut();
+  await harness.clock.idle(1.5 * limits.watchExcessMaxMs);
+  expect(served).toHaveLength(8);
+});
+
+test("a waiting stream ends when it is closed, and gets no event of a cancelled watch", async () => {
+  const { streams, outputs } = await fanOut();
+  streams[18]!.close();
+  streams[19]!.cancel(1);
+  expect(await Promise.all(outputs.slice(18))).toEqual([undefined, undefined]);
+});
