@@ -178,7 +178,8 @@ function* answerers(
       ...named(method),
       async *run(plain: PlainRequest, signal: AbortSignal) {
         const request = await readMessage(method.input, plain, parts);
-        yield JSON.stringify(showMessage(method.output, await run(request, longContext(plain, signal))));
+        const response = await run(request, longContext(plain, signal));
+        yield () => JSON.stringify(showMessage(method.output, response));
       },
       refuse: (thrown: unknown, to: ReportTo) => refuse(thrown, method.name, to),
     };
@@ -190,7 +191,7 @@ function* answerers(
       async *run(plain: PlainRequest, signal: AbortSignal) {
         const request = await readMessage(method.input, plain, parts);
         for await (const response of run(createAsyncIterable([request]), longContext(plain, signal))) {
-          yield `${JSON.stringify({ result: showMessage(method.output, response) })}\n`;
+          yield () => `${JSON.stringify({ result: showMessage(method.output, response) })}\n`;
         }
       },
       refuse: (thrown: unknown, to: ReportTo) => refuseStream(thrown, method.name, to),

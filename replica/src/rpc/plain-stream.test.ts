@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { type PlainStreamMethod, type PlainStreamOptions, streamPlain } from "./plain-stream.ts";
 
 /** Serves one call of a method. An error of the method becomes the answer `{}`. */
-async function call(run: (response: ServerResponse) => AsyncIterable<string>) {
+async function call(run: (response: ServerResponse) => AsyncIterable<() => string>) {
   const method: Omit<PlainStreamMethod, "run"> = {
     name: "parts",
     metrics: { finished() {} } as unknown as PlainStreamMethod["metrics"],
@@ -37,7 +37,7 @@ async function call(run: (response: ServerResponse) => AsyncIterable<string>) {
 it("sends each part at once as an HTTP chunk of its own, because some callers parse chunk by chunk", async () => {
   const parts = ["a\n", "b\n", "c\n"];
   const { headers, chunks } = await call(async function* () {
-    yield* parts;
+    yield* parts.map((part) => () => part);
   });
   expect(chunks).toEqual(parts);
   expect(headers).toContain("x-accel-buffering: no");
@@ -46,7 +46,7 @@ it("sends each part at once as an HTTP chunk of its own, because some callers pa
 
 it("ends the error of a started stream with a newline, because some callers read line by line", async () => {
   const { chunks } = await call(async function* () {
-    yield "a\n";
+    yield () => "a\n";
     throw new Error("stopped");
   });
   expect(chunks).toEqual(["a\n", "{}\n"]);
@@ -57,7 +57,7 @@ it("does not leak listeners when large parts fill the write buffer", async () =>
   const { chunks } = await call(async function* (response) {
     for (let part = 0; part < 5; part++) {
       counts.add(response.listenerCount("close"));
-      yield "a".repeat(2 * response.writableHighWaterMark);
+      yield () => "a".repeat(2 * response.writableHighWaterMark);
     }
   });
   expect([chunks.length, counts.size]).toEqual([5, 1]);

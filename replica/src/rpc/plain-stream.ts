@@ -12,8 +12,11 @@ import { streamHeaders } from "./stream-headers.ts";
 import type { StreamPlaces } from "./stream-places.ts";
 
 export interface PlainStreamMethod extends Pick<PlainMethod, "name" | "metrics"> {
-  /** Each part is sent at once, as an HTTP chunk of its own. The signal is aborted when the caller disconnects or the server closes. */
-  readonly run: (plain: PlainRequest, signal: AbortSignal) => AsyncIterable<string>;
+  /**
+   * Each part is sent at once, as an HTTP chunk of its own. The signal is aborted when the caller disconnects or the server closes.
+   * A function creates the text, because a generator would keep its last text in memory for as long as the stream is idle.
+   */
+  readonly run: (plain: PlainRequest, signal: AbortSignal) => AsyncIterable<() => string>;
   /** If `isStarted` is true, the response is the last part of the stream. */
   readonly refuse: (thrown: unknown, to: ReportTo, isStarted: boolean) => CountedAnswer;
 }
@@ -90,7 +93,7 @@ class PlainStream {
         // From now on, it counts only as a stream.
         plain.admitted.leave();
         if (!response.headersSent) response.writeHead(200, this.#headers(to));
-        if (!response.write(part)) await once(response, "drain", { signal: this.#closed.signal });
+        if (!this.#write(part)) await once(response, "drain", { signal: this.#closed.signal });
         await ownChunk();
       }
     } catch (thrown) {
@@ -100,6 +103,10 @@ class PlainStream {
     }
     this.#count(this.#closed.signal.aborted ? canceledCode : "ok", to);
     response.end();
+  }
+
+  #write(part: () => string): boolean {
+    return this.#response.write(part());
   }
 
   #finish({ answer, code }: CountedAnswer, to: ReportTo): void {
