@@ -23,7 +23,7 @@ import {
   connectErrorBody,
   decodeGrpcRequest,
   decodeMessage,
-  encodeGrpcResponse,
+  encodeEnvelope,
   grpcErrorTrailers,
 } from "./unary-wire.ts";
 
@@ -37,7 +37,7 @@ interface Method {
   readonly name: string;
   readonly metrics: MethodMetrics;
   readonly input: DescMessage;
-  readonly output: DescMessage;
+  readonly encode: NonNullable<HotCall["encode"]>;
   readonly run: HotCall["run"];
   readonly isHot: ClientApi["isHot"] | undefined;
   readonly errorFrom: ErrorDialect;
@@ -67,12 +67,12 @@ export class FastPath {
     }
   }
 
-  #add({ method, run }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
+  #add({ method, run, encode }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
     this.#methods.set(`/${method.parent.typeName}/${method.name}`, {
       name: `${method.parent.typeName}/${method.name}`,
       metrics: this.#options.metrics.method(method.parent.typeName, method.name),
       input: method.input,
-      output: method.output,
+      encode: encode ?? ((response) => toBinary(method.output, response)),
       run,
       isHot,
       errorFrom,
@@ -212,9 +212,9 @@ class FastCall implements StreamHandler {
     if (this.#closed) return;
     try {
       if (protocol === "grpc") {
-        this.#respond(grpcHeaders, encodeGrpcResponse(method.output, response), okTrailers);
+        this.#respond(grpcHeaders, encodeEnvelope(method.encode(response), 0), okTrailers);
       } else {
-        this.#respond(connectHeaders, asBuffer(toBinary(method.output, response)));
+        this.#respond(connectHeaders, asBuffer(method.encode(response)));
       }
     } catch (thrown) {
       this.#fail(this.#connectError(thrown));
