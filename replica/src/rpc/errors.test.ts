@@ -88,3 +88,11 @@ describe("a write refused while applying", () => {
     expect(replicaErrorFromRefusal(refusal).outcome).toBe("unknown");
   });
 });
+
+it.each([
+  [4 * 1024 * 1024, "read less in one transaction"],
+  [1000, "other transactions have read much at the same time; try again"],
+])("a transaction whose entry had room for a result of %i bytes is told: %s", (limit, advice) => {
+  const { message } = replicaErrorFromRefusal({ reason: "limit", subject: "txn_result_max_bytes", limit });
+  expect(message).toContain(advice);
+});

@@ -8,6 +8,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import { reasonToWire } from "@rstore/proto/words/wire-reasons";
 import type { AccessProblem, ReplicatedLimit, WriteRefusal } from "../apply/operation.ts";
+import { TXN_RESULT_MAX_BYTES } from "../mvcc/limits.ts";
 import { loginEnded, permissionDenied } from "../runtime/access-errors.ts";
 import { type Outcome, type Reason, ReplicaError } from "../runtime/replica-api.ts";
 
@@ -187,7 +188,11 @@ export function replicaErrorFromRefusal(refusal: WriteRefusal): ReplicaError {
     }
     case "limit": {
       const { subject, limit } = refusal;
-      const message = `${subject} (${limit}) is reached: ${limitAdvice[subject]}`;
+      const isShared = subject === "txn_result_max_bytes" && limit < TXN_RESULT_MAX_BYTES;
+      const advice = isShared
+        ? "other transactions have read much at the same time; try again"
+        : limitAdvice[subject];
+      const message = `${subject} (${limit}) is reached: ${advice}`;
       return new ReplicaError("limit-exceeded", message, { outcome, detail: { subject, limit } });
     }
   }
