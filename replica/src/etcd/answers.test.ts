@@ -50,7 +50,8 @@ test("a long list of leases or of their keys is read in several turns", async ()
   };
   const api = {
     answerState: () => ({ clusterId: 1n, memberId: 1n, term: 1n, revision: 1n }),
-    read: (_: unknown, now: (state: Partial<StateReads>) => unknown) => now({ leases, ...queues }),
+    read: (_: unknown, now: (state: Partial<StateReads>) => unknown) =>
+      now({ leases, whenRoom: (_, read) => read(), ...queues }),
   };
   const calls = new LeaseCalls({ api } as unknown as EtcdParts, new Answers(100_000_000));
   expect((await calls.leases(call)).leases).toHaveLength(items.length);

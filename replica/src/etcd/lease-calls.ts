@@ -11,7 +11,7 @@ import type {
   LeaseTimeToLiveResponse,
 } from "@rstore/proto/etcd/rpc";
 import { drawId } from "../rpc/draw-id.ts";
-import { tracedRead } from "../rpc/traced-read.ts";
+import { leaseRead } from "../rpc/traced-read.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
 import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
 import { answerAhead } from "./answer-ahead.ts";
@@ -136,8 +136,7 @@ export class LeaseCalls {
     call: CallOptions,
     now: (state: StateReads, answer: Answer) => Promise<Response>,
   ): Promise<Response> {
-    const options = { ...call, consistency: "linearizable", minRevision: 0n } as const;
-    return tracedRead(this.#parts.api, options, (state) =>
+    return leaseRead(this.#parts.api, call, (state) =>
       this.#answers.read(state, call, (answer) => now(state, answer)),
     );
   }

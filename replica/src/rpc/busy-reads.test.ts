@@ -9,16 +9,19 @@ import {
   RangeStreamRequestSchema,
   TxnRequestSchema,
 } from "@rstore/proto/rstore/v1/kv";
+import { ListLeasesRequestSchema } from "@rstore/proto/rstore/v1/lease";
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { Answers } from "../etcd/answers.ts";
 import type { EtcdParts } from "../etcd/etcd-parts.ts";
 import { KvCalls as EtcdCalls } from "../etcd/kv-calls.ts";
+import { LeaseCalls as EtcdLeaseCalls } from "../etcd/lease-calls.ts";
 import { Store } from "../mvcc/store.ts";
 import { limits as runtimeLimits } from "../runtime/limits.ts";
 import { openLoneMember } from "../runtime/lone-member-harness.ts";
 import type { Replica } from "../runtime/replica.ts";
 import { testLimits } from "./fake-replica.ts";
 import { KvCalls } from "./kv-calls.ts";
+import { LeaseCalls } from "./lease-calls.ts";
 import { replicaOf } from "./member-harness.ts";
 import { until } from "./rpc-harness.ts";
 
@@ -174,4 +177,11 @@ it("a read that has waited is not answered from the store of another member", as
   vi.spyOn(lone.lifecycle, "expectMember").mockReturnValue({ machine: lone.member.machine } as never);
   unsent.mockRestore();
   await expect(read).rejects.toThrow("was reset while the read waited");
+});
+
+it("lists of leases wait for their turn like reads of keys", async () => {
+  const paced = vi.spyOn(api, "whenRoom");
+  await new LeaseCalls(api, limits).listLeases(create(ListLeasesRequestSchema), call);
+  await new EtcdLeaseCalls({ api } as unknown as EtcdParts, new Answers(mib)).leases(call);
+  expect(paced).toHaveBeenCalledTimes(2);
 });

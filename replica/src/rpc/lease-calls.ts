@@ -12,17 +12,11 @@ import type {
   RevokeResponse,
 } from "@rstore/proto/rstore/v1/lease";
 import type { Metrics } from "../metrics.ts";
-import {
-  type CallOptions,
-  type ReplicaApi,
-  ReplicaError,
-  type RpcLimits,
-  type StateReads,
-} from "../runtime/replica-api.ts";
+import { type CallOptions, type ReplicaApi, ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";
 import { headerFromState } from "./convert.ts";
 import { drawId } from "./draw-id.ts";
 import { limitExceeded, replicaErrorFromRefusal } from "./errors.ts";
-import { tracedRead } from "./traced-read.ts";
+import { leaseRead } from "./traced-read.ts";
 import { invalidField, keyMaxBytes } from "./validate-request.ts";
 import { resultFor, WriteCalls } from "./write-calls.ts";
 
@@ -87,7 +81,7 @@ export class LeaseCalls {
     if (afterKey.length > keyMaxBytes) {
       throw invalidField("after_key", `has more than ${keyMaxBytes} bytes`, keyMaxBytes);
     }
-    return this.#read(call, ({ leases }) => {
+    return leaseRead(this.#api, call, ({ leases }) => {
       const state = leases.get(lease);
       if (state === undefined) throw replicaErrorFromRefusal({ reason: "lease-not-found", lease });
       const keys = request.keys ? leases.keys(lease, afterKey, PAGE_MAX + 1) : [];
@@ -104,7 +98,7 @@ export class LeaseCalls {
 
   async listLeases({ after, limit }: ListLeasesRequest, call: CallOptions): Promise<ListLeasesResponse> {
     const most = limit === 0 ? PAGE_MAX : Math.min(limit, PAGE_MAX);
-    return this.#read(call, (state) => {
+    return leaseRead(this.#api, call, (state) => {
       const leases = state.leases.list(after, most + 1);
       return {
         $typeName: "rstore.v1.ListLeasesResponse",
@@ -113,10 +107,6 @@ export class LeaseCalls {
         more: leases.length > most,
       };
     });
-  }
-
-  #read<Response>(call: CallOptions, now: (state: StateReads) => Response): Promise<Response> {
-    return tracedRead(this.#api, { ...call, consistency: "linearizable", minRevision: 0n }, now);
   }
 
   #header(written?: bigint): ResponseHeader {

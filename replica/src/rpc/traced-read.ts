@@ -1,4 +1,10 @@
-import type { PacedOptions, ReadOptions, ReplicaApi, StateReads } from "../runtime/replica-api.ts";
+import type {
+  CallOptions,
+  PacedOptions,
+  ReadOptions,
+  ReplicaApi,
+  StateReads,
+} from "../runtime/replica-api.ts";
 
 /**
  * Runs a read with a span. The span covers the wait until the local state can be read, which takes nearly all of the
@@ -37,4 +43,13 @@ export function pacedRead<T>(
 ): Promise<T> {
   const paced = { deadlineMs: options.deadlineMs, ranges, isComposite };
   return tracedRead(api, options, (state) => state.whenRoom(paced, () => now(state)));
+}
+
+/** A linearizable read of leases. It counts as a small read, so that many lists at once are spread over turns. */
+export function leaseRead<T>(
+  api: Pick<ReplicaApi, "read">,
+  call: CallOptions,
+  now: (state: StateReads) => T | Promise<T>,
+): Promise<T> {
+  return pacedRead(api, { ...call, consistency: "linearizable", minRevision: 0n }, { ranges: () => [] }, now);
 }
