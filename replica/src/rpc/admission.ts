@@ -111,12 +111,15 @@ export class Admission {
   }
 
   reserve(request: AdmittedRequest, bytes: number): ReplicaError | undefined {
+    const problem = this.checkRoom(bytes);
+    if (problem === undefined) this.#count(request, bytes);
+    return problem;
+  }
+
+  checkRoom(bytes: number): ReplicaError | undefined {
     const { inflightMaxBytes } = this.#limits;
-    if (this.#bytes + bytes > inflightMaxBytes) {
-      return limitExceeded("inflight_max_bytes", inflightMaxBytes, advice);
-    }
-    this.#count(request, bytes);
-    return undefined;
+    if (this.#bytes + bytes <= inflightMaxBytes) return undefined;
+    return limitExceeded("inflight_max_bytes", inflightMaxBytes, advice);
   }
 
   answered(request: AdmittedRequest, bytes: number): void {

@@ -14,20 +14,25 @@ export function isCompressed(request: Pick<NodeRequest, "headers">): boolean {
   return encodingHeaders.some((name) => (request.headers[name] ?? "identity") !== "identity");
 }
 
+/** False if the body is shorter or longer than its envelope says. */
+export function isOneMessage(body: Buffer, { headers }: Pick<NodeRequest, "headers">): boolean {
+  if (encodingHeaderOf(headers["content-type"] ?? "") === "content-encoding") return true;
+  return body.length >= envelopeBytes && body.readUInt32BE(1) === body.length - envelopeBytes;
+}
+
 /**
- * The one message of a request, uncompressed and without its envelope. Undefined if the body is malformed or too large, which
- * connect-es reports. Synchronous, so that the size of each message is counted before the next one takes memory.
+ * The one message of a request, uncompressed and without its envelope. Undefined if the body is malformed or too large.
+ * Synchronous, so that the size of each message is counted before the next one takes memory.
  */
 export function messageOf(
   body: Buffer,
   { headers }: Pick<NodeRequest, "headers">,
   limits: RpcLimits,
 ): Uint8Array | undefined {
+  if (!isOneMessage(body, { headers })) return undefined;
   const header = encodingHeaderOf(headers["content-type"] ?? "");
   const isEnveloped = header !== "content-encoding";
   const message = isEnveloped ? body.subarray(envelopeBytes) : body;
-  if (isEnveloped && (body.length < envelopeBytes || body.readUInt32BE(1) !== message.length))
-    return undefined;
   const name = headers[header] ?? "identity";
   if (isEnveloped ? (body[0]! & 1) === 0 : name === "identity") return message;
   const decompress = name === compressionBrotli.name ? brotliDecompressSync : gunzipSync;

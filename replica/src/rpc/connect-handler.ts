@@ -25,7 +25,7 @@ import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission
 import { callKey, connectErrorFromThrown } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import type { ClientApi } from "./client-api.ts";
-import { isCompressed, messageOf, requestCompressions } from "./compression.ts";
+import { isCompressed, isOneMessage, messageOf, requestCompressions } from "./compression.ts";
 import { countedCodeOfAnswer } from "./counted-code.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import { connectErrorFromReplicaError, type ErrorDialect, requestTooLarge } from "./errors.ts";
@@ -41,6 +41,7 @@ import { type RequestLog, requestIdHeader } from "./request-log.ts";
 import { streamHeaders } from "./stream-headers.ts";
 import type { StreamPlaces } from "./stream-places.ts";
 import { withPlainMessage } from "./unary-wire.ts";
+import { invalidField } from "./validate-request.ts";
 
 /** Services that report health. They have additional places in Admission. */
 const urgentServices = new Set([Health.typeName, MaintenanceService.typeName]);
@@ -275,9 +276,10 @@ class Exchange {
     if (!this.route.isLong && timeoutMs !== undefined && timeoutMs > maxTimeoutMs) {
       universal.header.set(header, isGrpc ? `${Math.ceil(maxTimeoutMs / 1000)}S` : String(maxTimeoutMs));
     }
-    const isJsonWrite = writesKeys(this.route.name) && this.request.headers["content-type"]?.includes("json");
+    const isJsonWrite =
+      writesKeys(this.route.name) && /json/i.test(this.request.headers["content-type"] ?? "");
     const isChecked = isJsonWrite || (isCompressed(this.request) && !this.route.isConversation);
-    return { ...universal, body: isChecked ? this.#checkedBody(isJsonWrite === true) : this.#boundedBody() };
+    return { ...universal, body: isChecked ? this.#checkedBody(isJsonWrite) : this.#boundedBody() };
   }
 
   async *#checkedBody(isJsonWrite: boolean): AsyncGenerator<Uint8Array> {
@@ -290,7 +292,13 @@ class Exchange {
   }
 
   #problemOf(body: Buffer, isJsonWrite: boolean): ReplicaError | undefined {
-    const { limits } = this.#options;
+    const { admission, limits } = this.#options;
+    // connect-es ignores the header of a second message, and would run the first one unchecked.
+    if (isJsonWrite && !isOneMessage(body, this.request))
+      return invalidField("body", "must be one whole message");
+    // Decompression blocks the event loop, so a request that may not fit is refused before it.
+    const refusal = isCompressed(this.request) ? admission.checkRoom(limits.requestMaxBytes) : undefined;
+    if (refusal) return refusal;
     const message = messageOf(body, this.request, limits);
     if (isCompressed(this.request)) {
       const problem = this.#admitted?.reserve(message?.length ?? limits.requestMaxBytes);

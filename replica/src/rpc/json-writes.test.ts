@@ -75,6 +75,16 @@ describe("a write in JSON with a condition that may be misspelled", () => {
     expect(await write("Txn", { compares, success })).toBe("tried");
   });
 
+  it("is refused if the header of another message follows", async () => {
+    const grpc = { "content-type": "application/grpc+json" };
+    const wrap = (body: Buffer) => Buffer.concat([envelope(body), envelope(body).subarray(0, 5)]);
+    expect(await write("Put", misspelt, grpc, wrap)).toContain("one whole message");
+  });
+
+  it("is refused with a content type in upper case", async () => {
+    expect(await write("Put", misspelt, { "content-type": "application/JSON" })).toContain("unknown field");
+  });
+
   it("is refused over gRPC and with compression", async () => {
     const grpc = { "content-type": "application/grpc+json" };
     expect(await write("Put", misspelt, grpc, (body) => envelope(body))).toContain("unknown field");

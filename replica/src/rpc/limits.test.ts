@@ -314,9 +314,9 @@ describe("requests in progress are limited", () => {
   });
 
   it.each([compressionGzip, compressionBrotli])(
-    "by their size after $name, not by the largest size",
+    "by their size after $name, if there is room for the largest size",
     async (sendCompression) => {
-      harness = await startHarness({ limits: { inflightMaxBytes: 100_000 } });
+      harness = await startHarness({ limits: { inflightMaxBytes: 150_000 } });
       const held = Promise.withResolvers<void>();
       harness.api.before = () => held.promise;
       const options = {
@@ -332,7 +332,7 @@ describe("requests in progress are limited", () => {
       const admitted = Promise.all([...putAll(), ...putAll()]);
       await until(() => harness.api.calls.length === 4, "requests under way");
       for (const error of await Promise.all(putAll().map(failure))) {
-        expectLimit(error, Reason.LIMIT_EXCEEDED, "inflight_max_bytes", 100_000);
+        expectLimit(error, Reason.LIMIT_EXCEEDED, "inflight_max_bytes", 150_000);
       }
       held.resolve();
       await admitted;
