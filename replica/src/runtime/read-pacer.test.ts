@@ -105,6 +105,29 @@ test("a small read passes large ones, unless only the room for writes is left", 
   expect(begun).toHaveLength(4);
 });
 
+test("a small read that had to wait for memory still passes large ones", async () => {
+  const { clock, memory, pacer } = setUp();
+  const begun: string[] = [];
+  memory.unsentBytes = () => 750;
+  void pacer.run({ deadlineMs: 1000 }, large, () => begun.push("large"));
+  void pacer.run({ deadlineMs: 1000 }, small, () => begun.push("small"));
+  await clock.settle();
+  await clock.idle(100);
+  memory.unsentBytes = () => 600;
+  await clock.idle(100);
+  expect(begun).toEqual(["small"]);
+});
+
+test.each([600, 750])("a read fails at its deadline while %i bytes stay unsent", async (unsent) => {
+  const { clock, memory, pacer } = setUp();
+  memory.unsentBytes = () => unsent;
+  const results = Promise.allSettled([pacer.run({ deadlineMs: 50 }, large, () => {})]);
+  await clock.settle();
+  await clock.idle(100);
+  expect(clock.timers).toBe(0);
+  expect(await results).toMatchObject([{ reason: { reason: "deadline-exceeded" } }]);
+});
+
 test.each([
   ["large", large, 1],
   ["small", small, 2],

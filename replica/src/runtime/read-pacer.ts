@@ -93,7 +93,13 @@ export class ReadPacer {
   readonly #nextTurn = (): void => {
     this.#turnBytes = 0;
     this.#turnMs = 0;
-    for (const read of this.#large.takeExpired(this.#clock.nowMs())) read.reject(waitExpiredError());
+    const nowMs = this.#clock.nowMs();
+    for (const read of this.#large.takeExpired(nowMs)) read.reject(waitExpiredError());
+    for (const read of this.#arrived) {
+      if (read.deadlineMs > nowMs) continue;
+      this.#arrived.delete(read);
+      read.reject(waitExpiredError());
+    }
     this.#beginWaiting();
   };
 
@@ -110,9 +116,10 @@ export class ReadPacer {
       if (read.deadlineMs <= nowMs) read.reject(waitExpiredError());
       else read.begin();
     }
-    this.#beginSmall();
+    const { mayBeginSmall } = this.#memory;
+    if (mayBeginSmall) this.#beginSmall();
     if (!this.#hasWaiting) return;
-    if (this.#memory.mayBegin || this.#arrived.size > 0) this.#setNextTurn();
+    if (this.#memory.mayBegin || (mayBeginSmall && this.#arrived.size > 0)) this.#setNextTurn();
     else this.#setTick();
   };
 
@@ -120,7 +127,7 @@ export class ReadPacer {
     const startMs = this.#clock.nowMs();
     for (let checks = 0; checks < TURN_CHECKS_MAX && this.#arrived.size > 0; checks++) {
       const read = this.#takeArrived();
-      if (this.#memory.mayBeginSmall && mayPass(read)) read.begin();
+      if (mayPass(read)) read.begin();
       else this.#large.add(read, startMs);
       if (this.#clock.nowMs() - startMs >= this.#limits.readTurnMaxMs) return;
     }
