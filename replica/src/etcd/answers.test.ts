@@ -59,3 +59,21 @@ test("a long list of leases or of their keys is read in several turns", async ()
   const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
   expect((await calls.timeToLive(request, call)).keys).toHaveLength(items.length);
 });
+
+test("a page needs a place later than a list, and leaves it while it counts the other keys", async () => {
+  let places = 0;
+  const takeRangePlace = async () => {
+    places++;
+    return () => void places--;
+  };
+  const held: number[] = [];
+  await new Answers(1_000_000).read({ ...queues, takeRangePlace }, call, async (answer) => {
+    answer.take(100_000);
+    for (const itemsLeft of [500, 5000, 5000, 0, 5000]) {
+      await answer.turn(itemsLeft);
+      held.push(places);
+    }
+  });
+  expect(held).toEqual([0, 1, 1, 0, 1]);
+  expect(places).toBe(0);
+});

@@ -23,7 +23,9 @@ import { testLimits } from "./fake-replica.ts";
 import { KvCalls } from "./kv-calls.ts";
 import { LeaseCalls } from "./lease-calls.ts";
 import { replicaOf } from "./member-harness.ts";
+import { ResponseBudget } from "./response-budget.ts";
 import { until } from "./rpc-harness.ts";
+import { StreamMemory } from "./stream-memory.ts";
 
 const mib = 1024 * 1024;
 const limits = {
@@ -184,4 +186,46 @@ it("lists of leases wait for their turn like reads of keys", async () => {
   await new LeaseCalls(api, limits).listLeases(create(ListLeasesRequestSchema), call);
   await new EtcdLeaseCalls({ api } as unknown as EtcdParts, new Answers(mib)).leases(call);
   expect(paced).toHaveBeenCalledTimes(2);
+});
+
+it("etcd's sorted range needs a place to load large values", async () => {
+  await batch(operations(1, "put", { key: Buffer.from("k"), value: Buffer.alloc(mib) }));
+  const places = vi.spyOn(api, "takeRangePlace");
+  await etcd.range(create(EtcdRange, { ...large, key: Buffer.from("k"), minModRevision: 1n }), call);
+  expect(places).toHaveBeenCalledOnce();
+});
+
+it("a range stream whose caller has left takes no memory", async () => {
+  const stream = kv.rangeStream(
+    create(RangeStreamRequestSchema, { range: large }),
+    call,
+    AbortSignal.abort(),
+  );
+  await expect(
+    stream[Symbol.asyncIterator]()
+      .next()
+      .then(() => "sent"),
+  ).rejects.toThrow("aborted");
+});
+
+it("a batch counts all keys that it cuts from a range", async () => {
+  const discard = vi.spyOn(ResponseBudget.prototype, "discard");
+  const request = create(BatchRequestSchema, { operations: operations(1, "range", { ...many, limit: 10 }) });
+  await new KvCalls(api, { ...limits, responseMaxBytes: 1 }).batch(request, call);
+  expect(discard).toHaveBeenCalledTimes(9);
+});
+
+it("a transaction finds a key missing after a value that is larger than a response", async () => {
+  const success = [...operations(1, "get", large), ...operations(1, "get", none)];
+  const calls = new KvCalls(api, { ...limits, responseMaxBytes: 1 });
+  expect((await calls.txn(create(TxnRequestSchema, { success }), call)).results).toHaveLength(2);
+});
+
+it("a range stream counts the messages that it has sent", async () => {
+  const share = { collect: vi.fn(), sent: vi.fn(), release: vi.fn() };
+  vi.spyOn(StreamMemory.prototype, "open").mockReturnValue(share);
+  const request = create(RangeStreamRequestSchema, { range: large });
+  for await (const { keyValues } of kv.rangeStream(request, call, new AbortController().signal))
+    expect(keyValues).toHaveLength(1);
+  expect(share.sent.mock.lastCall?.[0]).toBeGreaterThan(mib);
 });

@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { KeyValue, RangeQuery } from "../mvcc/types.ts";
@@ -148,4 +148,17 @@ test.each([
   const machine = { store: { hash: () => ({ step }) } } as unknown as StateMachine;
   const reads = longReads({ ...systemClock, nowMs: () => steps });
   await expect(reads.hash(machine, undefined, { deadlineMs: 5 })).rejects.toThrow(advice);
+});
+
+test("a hash and the search for more keys share their turns with other scans", async () => {
+  const open = vi
+    .spyOn(ScanTurns.prototype, "open")
+    .mockReturnValue(() => Promise.reject(new Error("waits")));
+  onTestFinished(() => open.mockRestore());
+  const rangeStep = vi.fn(() => ({ keyValues: [], count: 0, next: request }));
+  rangeStep.mockReturnValueOnce({ keyValues: [], count: 1, next: request });
+  const machine = { store: { rangeStep, hash: () => ({ step: () => {} }) } } as unknown as StateMachine;
+  const reads = longReads(systemClock);
+  await expect.soft(reads.hash(machine, 1n, { deadlineMs: 0 })).rejects.toThrow("waits");
+  await expect(reads.range(machine, { ...request, limit: 1 }, { deadlineMs: 0 })).rejects.toThrow("waits");
 });

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { KeyValue } from "../mvcc/types.ts";
 import { systemClock } from "./clock.ts";
 import { limits } from "./limits.ts";
@@ -144,4 +144,40 @@ test.each([
   expect(nowMs).toBe((1 + turnMaxReads) * limits.readTurnMaxMs);
   for (const turn of turns) turn();
   expect(nowMs).toBe(10 * limits.readTurnMaxMs);
+});
+
+test("a read whose size can't be checked reports its own error", async () => {
+  const { clock, memory, pacer } = setUp();
+  memory.unsentBytes = () => 600;
+  const fail = () => JSON.parse("no JSON");
+  const results = Promise.allSettled([pacer.run({ deadlineMs: 1000 }, fail, fail)]);
+  await clock.settle();
+  expect(await results).toMatchObject([{ reason: expect.any(SyntaxError) }]);
+});
+
+test("small reads stop passing when their own responses fill the memory", async () => {
+  const { clock, memory, pacer } = setUp();
+  let begun = 0;
+  memory.unsentBytes = () => 700 + begun;
+  for (let read = 0; read < 200; read++) void pacer.run({ deadlineMs: 1000 }, small, () => begun++);
+  await clock.settle();
+  expect(begun).toBe(128);
+});
+
+test("the time of a composite read includes its later operations", async () => {
+  let nowMs = 0;
+  const soon = vi.fn(systemClock.soon);
+  const pacer = new ReadPacer(
+    { ...systemClock, nowMs: () => nowMs, soon },
+    new ReadMemory(800, limits),
+    limits,
+  );
+  const slowRead = async (): Promise<void> => {
+    await Promise.resolve();
+    nowMs += limits.readTurnMaxMs;
+  };
+  await Promise.all(
+    Array.from({ length: 5 }, () => pacer.run({ deadlineMs: 1000, isComposite: true }, large, slowRead)),
+  );
+  expect(soon).toHaveBeenCalledOnce();
 });
