@@ -15,7 +15,6 @@ import { Answers } from "./answers.ts";
 import { authCalls } from "./auth-calls.ts";
 import { type CallTable, longCall, responsesToOne, type StreamingCall, streamingCall } from "./call-table.ts";
 import { ElectionCalls } from "./election-calls.ts";
-import { encodeRange } from "./encode-range.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { KvCalls } from "./kv-calls.ts";
@@ -44,7 +43,7 @@ export function createEtcdCalls(parts: EtcdParts): EtcdCalls {
   const election = new ElectionCalls(parts, kv, turns);
   const maintenance = new MaintenanceCalls(parts);
   const hot = [
-    hotCall(KV.method.range, (request, call) => kv.range(request, call), encodeRange),
+    hotCall(KV.method.range, (request, call) => kv.range(request, call)),
     hotCall(KV.method.put, (request, call) => kv.put(request, call)),
     hotCall(KV.method.deleteRange, (request, call) => kv.deleteRange(request, call)),
     hotCall(KV.method.txn, (request, call) => kv.txn(request, call)),

@@ -44,8 +44,6 @@ export type PlainHandler = (path: string, request: NodeRequest, response: NodeRe
 export interface HotCall {
   readonly method: DescMethodUnary;
   readonly run: (request: MessageShape<DescMessage>, call: CallOptions) => Promise<MessageShape<DescMessage>>;
-  /** Replaces `toBinary` on the fast path. */
-  readonly encode?: ((response: MessageShape<DescMessage>) => Uint8Array) | undefined;
 }
 
 export interface StreamContext {
@@ -70,8 +68,7 @@ export interface HotStream {
 export function hotCall<Input extends DescMessage, Output extends DescMessage>(
   method: DescMethodUnary<Input, Output>,
   run: (request: MessageShape<Input>, call: CallOptions) => Promise<MessageShape<Output>>,
-  encode?: (response: MessageShape<Output>) => Uint8Array,
 ): HotCall {
   // The type of a list of calls can't express that `run` takes messages of `method.input`.
-  return { method, run: run as unknown as HotCall["run"], encode: encode as HotCall["encode"] };
+  return { method, run: run as unknown as HotCall["run"] };
 }

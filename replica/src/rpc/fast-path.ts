@@ -23,7 +23,7 @@ import {
   connectErrorBody,
   decodeGrpcRequest,
   decodeMessage,
-  encodeEnvelope,
+  encodeGrpcResponse,
   grpcErrorTrailers,
 } from "./unary-wire.ts";
 
@@ -37,7 +37,7 @@ interface Method {
   readonly name: string;
   readonly metrics: MethodMetrics;
   readonly input: DescMessage;
-  readonly encode: NonNullable<HotCall["encode"]>;
+  readonly output: DescMessage;
   readonly run: HotCall["run"];
   readonly isHot: ClientApi["isHot"] | undefined;
   readonly errorFrom: ErrorDialect;
@@ -67,12 +67,12 @@ export class FastPath {
     }
   }
 
-  #add({ method, run, encode }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
+  #add({ method, run }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
     this.#methods.set(`/${method.parent.typeName}/${method.name}`, {
       name: `${method.parent.typeName}/${method.name}`,
       metrics: this.#options.metrics.method(method.parent.typeName, method.name),
       input: method.input,
-      encode: encode ?? ((response) => toBinary(method.output, response)),
+      output: method.output,
       run,
       isHot,
       errorFrom,
@@ -212,9 +212,9 @@ class FastCall implements StreamHandler {
     if (this.#closed) return;
     try {
       if (protocol === "grpc") {
-        this.#respond(grpcHeaders, encodeEnvelope(method.encode(response), 0), okTrailers);
+        this.#respond(grpcHeaders, encodeGrpcResponse(method.output, response), okTrailers);
       } else {
-        this.#respond(connectHeaders, asBuffer(method.encode(response)));
+        this.#respond(connectHeaders, asBuffer(toBinary(method.output, response)));
       }
     } catch (thrown) {
       this.#fail(this.#connectError(thrown));
