@@ -2,6 +2,7 @@ import { Code } from "@connectrpc/connect";
 import { ErrorDetailSchema, Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { reasons } from "@rstore/proto/words/reasons";
 import { describe, expect, it } from "vitest";
+import { TXN_RESULT_MAX_BYTES } from "../mvcc/limits.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import {
   codeFromReason,
@@ -90,8 +91,8 @@ describe("a write refused while applying", () => {
 });
 
 it.each([
-  [4 * 1024 * 1024, "read less in one transaction"],
-  [1000, "other transactions have read much at the same time; try again"],
+  [TXN_RESULT_MAX_BYTES, "read less in one transaction"],
+  [TXN_RESULT_MAX_BYTES - 1, "other transactions have read much at the same time; try again"],
 ])("a transaction whose entry had room for a result of %i bytes is told: %s", (limit, advice) => {
   const { message } = replicaErrorFromRefusal({ reason: "limit", subject: "txn_result_max_bytes", limit });
   expect(message).toContain(advice);
