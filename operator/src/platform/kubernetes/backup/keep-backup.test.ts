@@ -440,3 +440,28 @@ it("takes over its objects that lost their owner, by --cascade=orphan or a resto
   await keep({}, 2);
   expect(keys.filter((key) => client.objects.has(key))).toEqual([]);
 });
+
+it.each([
+  ["keeps BackupLate until a pod in a crash loop has written a backup", 60, 1],
+  ["has patience with a long backup after a single crash", 10, 0],
+])("%s", async (_, downSeconds, count) => {
+  const lastState = { terminated: { exitCode: 137, reason: "OOMKilled" } };
+  const statusOf = (state: object) => ({
+    podIP: ip,
+    containerStatuses: [{ name: "backup", state, lastState, restartCount: 1 }],
+  });
+  await runPod(statusOf({ waiting: { reason: "CrashLoopBackOff" } }));
+  const report = { newestTime: "2026-01-01T00:00:00.000Z" };
+  resource = { ...resource, status: { ...resource.status, backup: report } };
+  const { memory } = await keep({ backup }, 0, { sinceMs: startMs, report });
+  expect((await keep({ backup }, downSeconds, memory)).findings).toHaveLength(count);
+  const ref = { apiVersion: "v1", kind: "Pod", namespace: "shop", name: "demo-backup-x" };
+  await client.mergePatch(ref, { status: statusOf({ running: {} }) });
+  const restarted = {};
+  await answer(restarted);
+  for (const seconds of [downSeconds + 1, 200]) {
+    expect((await keep({ backup }, seconds, memory)).findings).toHaveLength(count);
+  }
+  Object.assign(restarted, { newestTime: "2026-01-01T00:03:00.000Z" });
+  expect((await keep({ backup }, 201, memory)).findings).toEqual([]);
+});

@@ -216,7 +216,9 @@ async function ask(parts: BackupParts, memory: BackupMemory, clusterId: string):
       memory.failure = memory.refusal ?? failures.find((failure) => failure !== undefined);
     }
   }
-  const isFailing = report === undefined && memory.failure !== undefined;
+  // A pod in a crash loop answers between its crashes, which does not end a failure that was reported.
+  const isFailing =
+    memory.failure !== undefined && (report === undefined || hasFailedLong(memory.failingSinceMs, nowMs));
   memory.failingSinceMs = isFailing ? (memory.failingSinceMs ?? nowMs) : undefined;
   // The pod answers only after it has listed the backups, which may hang.
   const isSilent = report === undefined && isRunning;
@@ -254,6 +256,10 @@ async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undef
   return `its pod does not run: ${waitingDetail(pod, reason) ?? reason}`;
 }
 
+function hasFailedLong(failingSinceMs: number | undefined, nowMs: number): boolean {
+  return failingSinceMs !== undefined && nowMs - failingSinceMs >= FAILURE_PATIENCE_MS;
+}
+
 function findLate(
   { store, status, nowMs }: BackupParts,
   { report, sinceMs, failure, failingSinceMs, problemSinceMs }: BackupMemory,
@@ -261,7 +267,7 @@ function findLate(
   const newest = report?.newestTime ?? status.current.backup?.newestTime;
   // A new backup that can't work has to be corrected by the person who has just asked for it.
   const isRefused = newest === undefined && failure !== undefined;
-  const isDown = failingSinceMs !== undefined && nowMs - failingSinceMs >= FAILURE_PATIENCE_MS;
+  const isDown = hasFailedLong(failingSinceMs, nowMs);
   const ageMs = nowMs - (newest === undefined ? sinceMs : Date.parse(newest));
   const isLate = ageMs >= PATIENCE_MS + 2 * store.spec.backup!.everySeconds * 1000;
   const patienceMs = newest === undefined ? FAILURE_PATIENCE_MS : PATIENCE_MS;
