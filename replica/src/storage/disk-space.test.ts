@@ -32,11 +32,11 @@ afterEach(() => removeFolder(folder));
 
 const reserveFile = (): string => join(folder, "reserve");
 
-function watch(): DiskSpace {
+function watch(maxBytes = reserveMaxBytes): DiskSpace {
   return new DiskSpace({
     directory: folder,
     reserveFile: reserveFile(),
-    reserveMaxBytes,
+    reserveMaxBytes: maxBytes,
     quotaBytes: 100 * mebibyte,
     usage: () => ({ usedBytes, fileBytes: usedBytes + storeFreeBytes }),
     logUsage: () => ({ usedBytes: mebibyte, fileBytes: mebibyte + logFreeBytes }),
@@ -170,6 +170,33 @@ describe("the reserve", () => {
     expect(await disk.check()).toMatchObject({ state: "ok", hasReserve: false });
     freeBytes = 40 * mebibyte;
     expect(await disk.check()).toMatchObject({ state: "ok", hasReserve: true });
+  });
+
+  it.each([
+    ["the disk was enlarged", 60, reserveMaxBytes],
+    ["the setting became 0", 40, 0],
+  ])("is reported and released after %s (B11)", async (_, totalMebibytes, maxBytes) => {
+    totalBytes = 40 * mebibyte;
+    freeBytes = 30 * mebibyte;
+    await watch().check();
+    totalBytes = totalMebibytes * mebibyte;
+    // A larger reserve does not fit.
+    freeBytes = 5 * mebibyte;
+    const disk = watch(maxBytes);
+    expect.soft(await disk.check()).toMatchObject({ hasReserve: true });
+    freeBytes = 0;
+    expect(await disk.check()).toMatchObject({ hasReserve: false });
+    expect(existsSync(reserveFile())).toBe(false);
+  });
+
+  it("grows with the disk", async () => {
+    totalBytes = 40 * mebibyte;
+    freeBytes = 30 * mebibyte;
+    const disk = watch();
+    await disk.check();
+    totalBytes = 60 * mebibyte;
+    await disk.check();
+    expect(statSync(reserveFile()).size).toBe(3 * mebibyte);
   });
 
   it("takes at most a twentieth of a small disk", async () => {

@@ -125,18 +125,21 @@ export class DiskSpace {
     const store = usage();
     const { usedBytes } = store;
     const reserveBytes = this.#reserveBytes(space);
-    let hasReserve = await isReserved(files, reserveFile, reserveBytes);
+    // The file may be from a smaller disk, another setting or an interrupted write.
+    const heldBytes = await reservedBytes(files, reserveFile);
+    let hasReserve = heldBytes > 0;
     const lowBytes = 2 * reserveBytes + 16 * mebibyteOf(space);
     const limits = { fullBytes: reserveBytes / 2, lowBytes, spareBytes: reserveBytes / 2 };
     const room = this.#roomFor(store, freeBytes);
     const byDisk = nextState(this.#byDisk, room, limits);
     this.#byDisk = byDisk;
     const byQuota = usedBytes >= quotaBytes ? "low" : "ok";
-    if (byDisk === "full" && hasReserve) {
+    // With a setting of 0, a disk without free space is only `low`.
+    if (hasReserve && (byDisk === "full" || (byDisk === "low" && reserveBytes === 0))) {
       await releaseReserve(files, reserveFile).catch(unlessDenied);
       hasReserve = false;
     }
-    if (byDisk !== "full" && !hasReserve && freeBytes > reserveBytes + lowBytes) {
+    if (byDisk !== "full" && heldBytes < reserveBytes && freeBytes > reserveBytes + lowBytes) {
       hasReserve = await this.#makeReserve(reserveBytes);
     }
     const state = byDisk === "ok" ? byQuota : byDisk;
@@ -150,7 +153,7 @@ export class DiskSpace {
 
   /** Returns whether the reserve exists now. */
   async #makeReserve(bytes: number): Promise<boolean> {
-    if (bytes === 0 || this.#isReserveOverQuota) return false;
+    if (this.#isReserveOverQuota) return false;
     const { reserveFile } = this.#options;
     try {
       await writeReserve(this.#machine, reserveFile, bytes);
@@ -223,10 +226,10 @@ function diskState(
   return storeBytes - spareBytes < lowBytes ? "low" : "ok";
 }
 
-async function isReserved(files: FileSystem, path: string, bytes: number): Promise<boolean> {
+async function reservedBytes(files: FileSystem, path: string): Promise<number> {
   return files.stat(path).then(
-    (found) => found !== undefined && found.sizeBytes >= bytes && bytes > 0,
-    () => false,
+    (found) => found?.sizeBytes ?? 0,
+    () => 0,
   );
 }
 
@@ -257,7 +260,7 @@ export async function releaseReserveIfFull(
   path: string,
   faults?: StorageFaults,
 ): Promise<boolean> {
-  if (!(await isReserved(files, path, 1))) return false;
+  if ((await reservedBytes(files, path)) === 0) return false;
   const { freeBytes } = await measureSpace(files, dirname(path), faults);
   if (freeBytes >= startMinFreeBytes) return false;
   await releaseReserve(files, path);
