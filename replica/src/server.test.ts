@@ -98,6 +98,21 @@ test("a blank replica names the data of a member that was moved into its data di
   });
 });
 
+test("a replica without a running member notices that its disk has room again (B11)", async () => {
+  const any = "127.0.0.1:0";
+  const listens = { clientListen: any, peerListen: any, metricsListen: any };
+  const config = loadConfig({ dataDir: path, ...listens, reserveBytes: 0 }, {});
+  const totalBytes = 2 ** 30;
+  using space = vi.spyOn(systemFiles, "space").mockResolvedValue({ freeBytes: 2 ** 20, totalBytes });
+  const logged: unknown[] = [];
+  const log = new ReplicaEvents({ level: "info", write: (_, { msgId }) => void logged.push(msgId) });
+  const replica = await startReplica(config, log, () => {});
+  onTestFinished(() => replica.stop());
+  expect(logged).toContain("disk.low");
+  space.mockResolvedValue({ freeBytes: totalBytes, totalBytes });
+  await expect.poll(() => logged, { timeout: 20_000 }).toContain("disk.ok");
+});
+
 test("the log names the ports that the system has chosen", async () => {
   const any = "127.0.0.1:0";
   const listens = { clientListen: any, etcdListen: any, peerListen: any, metricsListen: any };

@@ -33,8 +33,10 @@ import { withNewIdIfBlank } from "./runtime/blank-id.ts";
 import { systemClock } from "./runtime/clock.ts";
 import { collectReading } from "./runtime/collect-reading.ts";
 import type { ReplicaConfig } from "./runtime/config.ts";
+import type { DiskWatch } from "./runtime/disk-watch.ts";
 import { Joiner } from "./runtime/joiner.ts";
 import { LeaderWithRoom } from "./runtime/leader-with-room.ts";
+import type { Lifecycle } from "./runtime/lifecycle.ts";
 import { limits as runtimeLimits } from "./runtime/limits.ts";
 import { Liveness } from "./runtime/liveness.ts";
 import { ProblemWatch } from "./runtime/problem-watch.ts";
@@ -143,17 +145,16 @@ export async function startReplica(
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);
   const problems = new ProblemWatch({ problems: () => replica.problems(), clock, log });
-  problems.start();
-  joiner.start();
-  leaderWithRoom.start();
+  const tasks = [problems, joiner, leaderWithRoom];
+  for (const task of tasks) task.start();
+  const stopDiskChecks = checkDiskWithoutMember(lifecycle, disk);
   reportHidden(config, log);
   recordStarted(config, log, { clientServer, peerServer, probes });
   return {
     leave: () => joiner.leave(),
     async stop() {
-      joiner.stop();
-      leaderWithRoom.stop();
-      problems.stop();
+      for (const task of tasks) task.stop();
+      stopDiskChecks();
       await clientServer.leave();
       await lifecycle.stop();
       await clientServer.close();
@@ -166,6 +167,23 @@ export async function startReplica(
       await tracing?.stop();
     },
   };
+}
+
+/**
+ * Keeps the state of the disk current while the replica is blank, is removed or fetches a lost store. A running member checks
+ * the disk itself. Returns the function that stops the checks.
+ */
+function checkDiskWithoutMember(lifecycle: Lifecycle, disk: DiskWatch): () => void {
+  let isChecking = false;
+  const check = async (): Promise<void> => {
+    if (isChecking || lifecycle.member !== undefined || lifecycle.resetting) return;
+    isChecking = true;
+    // A failing disk is reported by the next write.
+    await disk.check().catch(() => undefined);
+    isChecking = false;
+  };
+  const timer = setInterval(() => void check(), runtimeLimits.housekeepingMs).unref();
+  return () => clearInterval(timer);
 }
 
 async function openDirectory(
