@@ -93,6 +93,7 @@ it("a scan reads pages while paused streams take all memory for streams", async 
   await Promise.any(
     Array.from({ length: 20 }, () => call(session, KvService.method.rangeStream, { range }, () => {})),
   );
-  const scanned = await Array.fromAsync(client.scan({ prefix: "s" }));
-  expect(scanned.map((one) => Buffer.from(one.key).toString())).toEqual(keys);
+  const scanned: string[] = [];
+  for await (const one of client.scan({ prefix: "s" })) scanned.push(Buffer.from(one.key).toString());
+  expect(scanned).toEqual(keys);
 });
