@@ -36,6 +36,7 @@ const sharedOptions: Readonly<Record<string, readonly string[]>> = {
   secured: [...load, "--callers", "--workloads", "--rounds"],
   watches: [...load, "--clients", "--rounds"],
   leases: load,
+  bursts: ["--replicas", "--seconds"],
   scans: [...load, "--rounds"],
 };
 

@@ -2,6 +2,7 @@ import "../scripts/require-own-packages.ts";
 import { spawnSync } from "node:child_process";
 import { Command, Option } from "commander";
 import { typedPath, typedProgram } from "../scripts/typed-path.ts";
+import { measureBursts } from "./bursts.ts";
 import { check } from "./check.ts";
 import { measureCommandLine } from "./command-line.ts";
 import { type CompareOptions, compareWithEtcd } from "./compare/compare.ts";
@@ -226,6 +227,15 @@ program
     const rounds = program.opts<Flags>().rounds ?? 3;
     const rows = await measureScanned({ ...options, keys, callers: calls, rounds, onRow });
     print({ title: `${options.replicas} replicas, ${keys} keys: reads beside scans`, rows }, outputFormat());
+  });
+
+program
+  .command("bursts")
+  .description("many expensive reads at once: the leader's memory, elections, and the wait of other calls")
+  .action(async () => {
+    const flags = program.opts<Flags>();
+    const rows = await measureBursts(flags.replicas, flags.seconds, onRow);
+    print({ title: `${flags.replicas} replicas: bursts at the leader`, rows }, outputFormat());
   });
 
 program
