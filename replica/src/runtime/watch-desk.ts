@@ -106,15 +106,19 @@ export class WatchDesk {
     return isCancelled;
   }
 
-  /** Undefined if the next output has no events. */
-  nextMessage({ call }: OpenStream): PacedMessage | undefined {
+  /**
+   * A small output counts as one message with the outputs behind it. If each of them waited for all other streams, a
+   * stream with many small events would fall ever further behind.
+   */
+  nextMessage({ call }: OpenStream): PacedMessage {
     const bytes = call.nextBytes;
-    if (bytes === 0) return undefined;
     const { watchStreamsMaxBytes, watchSmallMessageMaxBytes } = this.#parts.limits;
     const shareBytes = Math.max(
       watchSmallMessageMaxBytes,
       Math.floor(watchStreamsMaxBytes / this.#streams.size),
     );
+    if (bytes <= watchSmallMessageMaxBytes)
+      return { bytes: Math.min(call.bytes, shareBytes), excessBytes: 0 };
     return { bytes, excessBytes: Math.max(0, bytes - shareBytes) };
   }
 
@@ -264,6 +268,8 @@ class OpenStream implements WatchStream<unknown> {
   #isClosed = false;
   /** The message that waits for its turn, or that the caller is sending. */
   #message: PacedMessage | undefined;
+  /** Bytes of later outputs that the pacer has counted with an earlier one. */
+  #countedBytes = 0;
   cancelTimer: () => void = () => {};
 
   constructor(desk: WatchDesk, request: WatchRequest, options: Omit<WatchCallOptions, "wake">) {
@@ -292,8 +298,14 @@ class OpenStream implements WatchStream<unknown> {
   }
 
   #beginMessage(): Promise<void> | undefined {
+    const { nextBytes } = this.call;
+    if (nextBytes <= this.#countedBytes) {
+      this.#countedBytes -= nextBytes;
+      return undefined;
+    }
     this.#message = this.#desk.nextMessage(this);
-    return this.#message && this.#desk.pacer.begin(this.#message);
+    this.#countedBytes = this.#message.bytes - nextBytes;
+    return this.#desk.pacer.begin(this.#message);
   }
 
   #endMessage(): void {

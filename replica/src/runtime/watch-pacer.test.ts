@@ -63,3 +63,25 @@ test("a waiting stream ends when it is closed, and gets no event of a cancelled 
   streams[19]!.cancel(1);
   expect(await Promise.all(outputs.slice(18))).toEqual([undefined, undefined]);
 });
+
+test("the small events of a stream wait once for the other streams, and not once each", async () => {
+  const harness = new DeskHarness({ watchTurnMaxBytes: 1 });
+  const [busy, other] = [open(harness, "busy"), open(harness, "other")];
+  for (let count = 0; count < 3; count++) for (const key of ["busy", "other"]) await harness.put(key);
+  const turns = vi.spyOn(harness.clock, "soon");
+  const outputs = [collect(busy), collect(other)];
+  await harness.clock.settle();
+  await vi.waitFor(() => expect(outputs.flat()).toHaveLength(8));
+  expect(turns).toHaveBeenCalledTimes(1);
+});
+
+test("a stream that has sent its small events waits for a turn again", async () => {
+  const harness = new DeskHarness({ watchTurnMaxBytes: 1 });
+  const stream = open(harness, "k");
+  for (let count = 0; count < 2; count++) await harness.put();
+  for (let count = 0; count < 3; count++) await stream.next();
+  await harness.put();
+  const turns = vi.spyOn(harness.clock, "soon");
+  void stream.next();
+  expect(turns).toHaveBeenCalledTimes(1);
+});
