@@ -1,3 +1,6 @@
+import { request } from "node:http";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { type EtcdHarness, startEtcdHarness } from "./etcd-harness.ts";
 
@@ -128,6 +131,32 @@ it("streams a watch as lines", async () => {
     { result: { events: [{ kv: { key: "dw==", version: "1" } }] } },
   ]);
 });
+
+it("does not keep the last line of an idle watch in memory", async () => {
+  const [watchers, key, value] = [20, "aWRsZQ==", "A".repeat(1_000_000)];
+  const roomy = await startEtcdHarness({ limits: { requestMaxBytes: 2 * value.length } });
+  onTestFinished(() => roomy.close());
+  function heapBytes(): number {
+    setFlagsFromString("--expose-gc");
+    runInNewContext("gc()");
+    return process.memoryUsage().heapUsed;
+  }
+  let lines = 0;
+  for (let count = 0; count < watchers; count++) {
+    const watch = request(`${roomy.baseUrl}/v3/watch`, { method: "POST" }, (response) =>
+      response.on("data", (chunk: Buffer) => {
+        if (chunk.includes("\n")) lines++;
+      }),
+    );
+    watch.end(JSON.stringify({ create_request: { key } }));
+    onTestFinished(() => void watch.destroy());
+  }
+  await vi.waitUntil(() => lines === watchers, 20_000);
+  const beforeBytes = heapBytes();
+  await fetch(`${roomy.baseUrl}/v3/kv/put`, { method: "POST", body: JSON.stringify({ key, value }) });
+  await vi.waitUntil(() => lines === 2 * watchers, 20_000);
+  expect(heapBytes() - beforeBytes).toBeLessThan((watchers * value.length) / 2);
+}, 60_000);
 
 it("is healthy while there is a leader and free space", async () => {
   const health = async () => (await fetch(`${etcd.baseUrl}/health`)).json();

@@ -1,8 +1,10 @@
 import { expect, test, vi } from "vitest";
 import { limits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
+import { ManualClock } from "./raft-loop-harness.ts";
 import type { WatchStream } from "./replica-api.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
+import { WatchPacer } from "./watch-pacer.ts";
 
 const valueBytes = 1024 * 1024;
 
@@ -84,4 +86,48 @@ test("a stream that has sent its small events waits for a turn again", async () 
   const turns = vi.spyOn(harness.clock, "soon");
   void stream.next();
   expect(turns).toHaveBeenCalledTimes(1);
+});
+
+/** A pacer that has memory for one message with an excess, and sends one message of each queue in a turn. */
+function narrowPacer() {
+  const clock = new ManualClock();
+  const pacer = new WatchPacer(clock, { ...limits, watchTurnMaxBytes: 1, watchExcessMaxBytes: 10 });
+  const sent: string[] = [];
+  function send(name: string, excessBytes = 10): () => void {
+    const message = { bytes: 100, excessBytes };
+    void Promise.resolve(pacer.begin(message)).then(() => sent.push(name));
+    return () => pacer.end(message);
+  }
+  return { clock, sent, send };
+}
+
+test("a new message does not pass one that waits for memory, and one timer serves all", async () => {
+  const { clock, sent, send } = narrowPacer();
+  const end = send("a");
+  send("b");
+  await clock.settle();
+  end();
+  send("c");
+  await clock.settle();
+  expect({ sent, timers: clock.timers }).toEqual({ sent: ["a", "b"], timers: 1 });
+});
+
+test("a message that ends while it waits neither takes nor frees memory", async () => {
+  const { clock, sent, send } = narrowPacer();
+  const end = send("a");
+  send("closed")();
+  send("b");
+  await clock.settle();
+  expect(sent).not.toContain("b");
+  end();
+  await clock.settle();
+  expect(sent).toContain("b");
+});
+
+test("messages with an excess do not take all turns", async () => {
+  const { clock, sent, send } = narrowPacer();
+  for (const name of ["a", "b", "c"]) send(name, 1);
+  send("small", 0);
+  await clock.settle();
+  expect(sent).toEqual(["a", "b", "small", "c"]);
 });

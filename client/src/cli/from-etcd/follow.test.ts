@@ -216,7 +216,12 @@ describe.concurrent("a key that etcd creates and deletes in the last revisions d
   const deleteAt = (revision: bigint): object => changeAt(revision, Event_EventType.DELETE);
 
   /** Follows revisions 3 to 5. Revision 3 changes another key. Resolves to whether rstore has the key "k". */
-  async function hasKey(watch: Watch, onRead: () => void, held?: Promise<void>): Promise<boolean> {
+  async function hasKey(
+    watch: Watch,
+    onRead: () => void,
+    held?: Promise<void>,
+    beforeRead?: () => Promise<void>,
+  ): Promise<boolean> {
     const keys = new Set<string>();
     const window = new PutWindow<Change>(async ({ key, isDeleted }) => {
       await held;
@@ -224,6 +229,7 @@ describe.concurrent("a key that etcd creates and deletes in the last revisions d
     });
     await window.add(3, { key: Buffer.from("other"), value: Buffer.from("v"), lease: 0n, isDeleted: false });
     async function revision(): Promise<bigint> {
+      await beforeRead?.();
       // The comparison of revisions 3 and 5 ends within this turn of the event loop.
       setImmediate(onRead);
       return 5n;
@@ -241,6 +247,20 @@ describe.concurrent("a key that etcd creates and deletes in the last revisions d
       yield* [putAt(4n), deleteAt(5n)];
     };
     expect(await hasKey(watch, read.resolve, read.promise)).toBe(false);
+  }, 30_000);
+
+  test("if its put arrives while these revisions are compared", async () => {
+    const [reading, taken, read] = Array.from({ length: 3 }, () => Promise.withResolvers<void>());
+    const watch: Watch = async function* () {
+      await reading!.promise;
+      setImmediate(taken!.resolve);
+      yield* [putAt(4n), deleteAt(5n)];
+    };
+    function beforeRead(): Promise<void> {
+      reading!.resolve();
+      return taken!.promise;
+    }
+    expect(await hasKey(watch, read!.resolve, read!.promise, beforeRead)).toBe(false);
   }, 30_000);
 
   test("if the watch reports it after these revisions were skipped", async () => {
