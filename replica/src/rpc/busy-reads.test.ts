@@ -181,6 +181,21 @@ it("a read that has waited is not answered from the store of another member", as
   await expect(read).rejects.toThrow("was reset while the read waited");
 });
 
+it("of 40 streams of a large value at once, few begin in each turn", async () => {
+  const reads = vi.spyOn(api, "rangeStep");
+  const abort = new AbortController();
+  const request = create(RangeStreamRequestSchema, { range: large });
+  const firsts = Array.from({ length: 40 }, () =>
+    kv.rangeStream(request, call, abort.signal)[Symbol.asyncIterator]().next(),
+  );
+  await Promise.any(firsts);
+  await new Promise(setImmediate);
+  const begun = reads.mock.calls.length;
+  await Promise.allSettled(firsts);
+  abort.abort();
+  expect(begun).toBeLessThan(20);
+});
+
 it("lists of leases wait for their turn like reads of keys", async () => {
   const paced = vi.spyOn(api, "whenRoom");
   await new LeaseCalls(api, limits).listLeases(create(ListLeasesRequestSchema), call);

@@ -15,7 +15,8 @@ import {
   readOptionsFromRequest,
 } from "./convert.ts";
 import type { StreamMemory, StreamShare } from "./stream-memory.ts";
-import { tracedRead } from "./traced-read.ts";
+import { pacedRead } from "./traced-read.ts";
+import { rangesFromOperations } from "./txn-operation.ts";
 import { checkRange, invalidField } from "./validate-request.ts";
 
 /** The size of a response. Many small responses cost more than reading the keys. */
@@ -40,7 +41,9 @@ export async function* streamRange(
   signal: AbortSignal,
 ): AsyncGenerator<RangeStreamResponse> {
   const range = checkedRange(request);
-  const { state, header } = await tracedRead(api, readOptionsFromRequest(range, call), (read) => ({
+  // The first step follows in a promise callback, like the later operations of a composite read.
+  const paced = { ranges: () => rangesFromOperations([{ case: "range", value: range }]), isComposite: true };
+  const { state, header } = await pacedRead(api, readOptionsFromRequest(range, call), paced, (read) => ({
     state: read,
     header: headerFromState(api.answerState()),
   }));
