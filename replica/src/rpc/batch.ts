@@ -8,6 +8,7 @@ import type {
 } from "@rstore/proto/rstore/v1/kv";
 import type { WriteOperation, WriteResult } from "../apply/operation.ts";
 import { assert } from "../assert.ts";
+import { resetDuringRead } from "../runtime/lifecycle-errors.ts";
 import { countForOneEntry } from "../runtime/previous-values.ts";
 import {
   type CallOptions,
@@ -248,12 +249,14 @@ async function readLong(
   reads: readonly Placed<Read>[],
   deadlineMs: number,
 ): Promise<void> {
+  const { memberId } = api.answerState();
   const slice = new TimeSlice(state, deadlineMs);
   for (const { index, operation } of reads) {
     if (operation.case === "get") continue;
     try {
       if (budget.isSpent) throw budget.exhausted();
       if (slice.isOver) await slice.renew(budget.takenBytes);
+      if (api.answerState().memberId !== memberId) throw resetDuringRead();
       if (operation.case === "range") {
         const value = await readRange(state, operation.value, deadlineMs, budget);
         setResult(index, { case: "range", value });

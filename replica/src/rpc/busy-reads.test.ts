@@ -196,6 +196,16 @@ it("of 40 streams of a large value at once, few begin in each turn", async () =>
   expect(begun).toBeLessThan(20);
 });
 
+it("a batch does not continue in the store of another member", async () => {
+  const state = api.answerState();
+  vi.spyOn(api, "range").mockImplementationOnce(async () => {
+    vi.spyOn(api, "answerState").mockReturnValue({ ...state, memberId: state.memberId + 1n });
+    return { keyValues: [], count: 0, more: false, revision: state.revision };
+  });
+  const { results } = await batch(operations(2, "range", none));
+  expect(results.map(({ result }) => result.case)).toEqual(["range", "error"]);
+});
+
 it("lists of leases wait for their turn like reads of keys", async () => {
   const paced = vi.spyOn(api, "whenRoom");
   await new LeaseCalls(api, limits).listLeases(create(ListLeasesRequestSchema), call);

@@ -54,3 +54,8 @@ export function diskFailure(error: unknown): FatalError | undefined {
   if (advice === undefined || (reason === undefined && !("path" in error))) return undefined;
   return new FatalError(reason ?? "diskFailed", `${error.message}: ${advice}`, { cause: error });
 }
+
+/** The read index is not valid for the empty store of a new member. */
+export function resetDuringRead(): ReplicaError {
+  return new ReplicaError("not-ready", "this replica was reset while the read waited: use another one");
+}

@@ -15,7 +15,7 @@ import type { DiskRefusals } from "./disk-refusals.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { HistoryReader } from "./history-reader.ts";
 import type { Lifecycle } from "./lifecycle.ts";
-import { storageRefusal } from "./lifecycle-errors.ts";
+import { resetDuringRead, storageRefusal } from "./lifecycle-errors.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { LocalLeases } from "./local-leases.ts";
 import { LongReads, revisionRefusalError } from "./long-reads.ts";
@@ -251,9 +251,8 @@ export class Replica implements ReplicaApi, StateReads {
         this.#parts.limits.smallReadMaxBytes,
       );
     return this.#readPacer.run(options, isSmall, () => {
-      // The read index is not valid for the empty store of a new member.
       if (this.#lifecycle.expectMember() === member) return read();
-      throw new ReplicaError("not-ready", "this replica was reset while the read waited: use another one");
+      throw resetDuringRead();
     });
   }
 
