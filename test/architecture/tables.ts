@@ -28,6 +28,7 @@ const boundary = [
   "replica/src/request-authority.ts",
   "replica/src/reused.ts",
   "replica/src/tls",
+  "replica/src/turn-quota.ts",
 ];
 const wired = [
   ...boundary,
@@ -71,6 +72,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/guard-requests.ts", imports: [] },
   { name: "replica/src/request-authority.ts", imports: [] },
   { name: "replica/src/reused.ts", imports: [] },
+  { name: "replica/src/turn-quota.ts", imports: [] },
   {
     name: "replica/src/tls",
     imports: [
@@ -79,6 +81,7 @@ export const folders: readonly Folder[] = [
       "proto/src/words",
       "replica/src/errors.ts",
       "replica/src/log.ts",
+      "replica/src/turn-quota.ts",
     ],
   },
   { name: "replica/src/messages", imports: ["proto/src/program"] },

@@ -14,7 +14,7 @@ it("begins requests before the first one is answered, within the limit, and answ
       begun.push(one);
       return one.promise;
     },
-    4,
+    () => 4,
   );
   const first = answers.next();
   await expect.poll(() => begun.length).toBe(4);
@@ -38,7 +38,7 @@ it("ends with the first answer that fails", async () => {
       if (at === 1) throw new Error("no leader");
       return at;
     },
-    4,
+    () => 4,
   );
   expect(await answers.next()).toMatchObject({ value: 0 });
   await expect(answers.next()).rejects.toThrow("no leader");
@@ -52,7 +52,11 @@ it("reports a malformed request after the earlier answers, also while no further
     throw new Error("malformed");
   }
   const answer = Promise.withResolvers<number>();
-  const answers = answerAhead(requests(), () => answer.promise, 1);
+  const answers = answerAhead(
+    requests(),
+    () => answer.promise,
+    () => 1,
+  );
   const first = answers.next();
   await failed.promise;
   // A rejection that has no handler by the next turn would end the replica. It fails this test run.

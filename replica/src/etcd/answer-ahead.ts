@@ -1,11 +1,11 @@
 /**
- * Returns the answers in the order of the requests. Up to `aheadMax` requests are in progress at the same time. The first
+ * Returns the answers in the order of the requests. Up to `aheadMax()` requests are in progress at the same time. The first
  * failed answer ends the stream with its error. An abort of `signal` ends the stream with the reason of the abort.
  */
 export async function* answerAhead<Request, Answer>(
   requests: AsyncIterable<Request>,
   answer: (request: Request) => Promise<Answer>,
-  aheadMax: number,
+  aheadMax: () => number,
   signal?: AbortSignal,
 ): AsyncGenerator<Answer, void, undefined> {
   const iterator = requests[Symbol.asyncIterator]();
@@ -22,7 +22,7 @@ export async function* answerAhead<Request, Answer>(
         interrupt = reject;
       });
       const [first] = begun;
-      const arrival = begun.length < aheadMax ? next?.then((request) => ({ request })) : undefined;
+      const arrival = begun.length < aheadMax() ? next?.then((request) => ({ request })) : undefined;
       const answered = first?.then((value) => ({ value }));
       const event = await Promise.race([arrival, answered, aborted].filter((one) => one !== undefined));
       if ("value" in event) {

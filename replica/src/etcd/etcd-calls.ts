@@ -11,6 +11,7 @@ import {
 import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import { type HotCall, hotCall } from "../rpc/client-api.ts";
+import { TurnQuota } from "../turn-quota.ts";
 import { Answers } from "./answers.ts";
 import { authCalls } from "./auth-calls.ts";
 import { type CallTable, longCall, responsesToOne, type StreamingCall, streamingCall } from "./call-table.ts";
@@ -25,6 +26,9 @@ import { listMembers } from "./member-calls.ts";
 import { permitStatus } from "./permit-status.ts";
 import { Turns } from "./turns.ts";
 import { answerWatches } from "./watch-calls.ts";
+
+/** Requests that all streams of one method begin in a turn of the event loop. Each takes about 20 µs. */
+const TURN_MAX_REQUESTS = 512;
 
 /** All methods of etcd's services with their implementations. */
 export interface EtcdCalls extends CallTable {
@@ -48,9 +52,15 @@ export function createEtcdCalls(parts: EtcdParts): EtcdCalls {
     hotCall(KV.method.deleteRange, (request, call) => kv.deleteRange(request, call)),
     hotCall(KV.method.txn, (request, call) => kv.txn(request, call)),
   ];
+  const watches = new TurnQuota(TURN_MAX_REQUESTS);
+  const renewals = new TurnQuota(TURN_MAX_REQUESTS);
   const hotStreams = [
-    streamingCall(Watch.method.watch, (requests, context) => answerWatches(parts, requests, context)),
-    streamingCall(Lease.method.leaseKeepAlive, (requests, context) => lease.keepAlive(requests, context)),
+    streamingCall(Watch.method.watch, (requests, context) =>
+      answerWatches(parts, watches.pace(requests), context),
+    ),
+    streamingCall(Lease.method.leaseKeepAlive, (requests, context) =>
+      lease.keepAlive(renewals.pace(requests), context),
+    ),
   ];
   return {
     hot,

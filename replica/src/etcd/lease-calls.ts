@@ -28,6 +28,9 @@ const TTL_MAX = 9_000_000_000n;
 /** Renewals of one stream that are in progress. */
 const RENEWALS_MAX = 1000;
 
+/** While all streams together have this many renewals in progress, each renews one lease at a time. A renewal takes 5 KB. */
+const ALL_RENEWALS_MAX = 8192;
+
 /** The number of keys or leases in one read. */
 const PAGE_MAX = 4096;
 
@@ -37,6 +40,7 @@ export class LeaseCalls {
   readonly #writes: WriteCalls;
   readonly #answers: Answers;
   readonly #leaderCheck: LeaderCheck;
+  #renewing = 0;
 
   constructor(parts: EtcdParts, answers: Answers) {
     this.#parts = parts;
@@ -77,10 +81,11 @@ export class LeaseCalls {
       const TTL = await this.#renew(leaseFromWire(ID), callOptions());
       return { $typeName: "etcdserverpb.LeaseKeepAliveResponse", header: this.#header(), ID, TTL };
     };
+    const aheadMax = (): number => (this.#renewing < ALL_RENEWALS_MAX ? RENEWALS_MAX : 1);
     const stream = new AbortController();
     try {
       if (needsLeader) this.#leaderCheck.add(stream);
-      yield* answerAhead(requests, answer, RENEWALS_MAX, stream.signal);
+      yield* answerAhead(requests, answer, aheadMax, stream.signal);
     } finally {
       this.#leaderCheck.delete(stream);
     }
@@ -88,12 +93,15 @@ export class LeaseCalls {
 
   /** Returns 0 if the lease doesn't exist. */
   async #renew(lease: bigint, call: CallOptions): Promise<bigint> {
+    this.#renewing++;
     try {
       const { ttlMs } = await this.#writes.one({ type: "lease-renew", lease }, call);
       return secondsFrom(ttlMs);
     } catch (thrown) {
       if (thrown instanceof ReplicaError && thrown.reason === "lease-not-found") return 0n;
       throw thrown;
+    } finally {
+      this.#renewing--;
     }
   }
 
