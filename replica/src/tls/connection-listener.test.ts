@@ -73,3 +73,14 @@ describe("a connection whose protocol is unknown", () => {
     expect([silent.destroyed, speaking.destroyed]).toEqual([true, false]);
   });
 });
+
+it("serves a burst of connections in several turns, and skips one that fails while it waits", async () => {
+  const { accept } = listener();
+  const sockets = Array.from({ length: 100 }, () => new PassThrough());
+  for (const socket of sockets) accept(socket as unknown as Socket);
+  await Promise.all(sockets.map((socket) => send(socket, "PRI * HTTP/2.0")));
+  expect(routed.length).toBeLessThan(50);
+  sockets[98]!.destroy(new Error("reset"));
+  await expect.poll(() => routed.length).toBe(99);
+  expect(String(sockets[99]!.read())).toBe("PRI * HTTP/2.0");
+});

@@ -1,5 +1,6 @@
 import type { Server as HttpServer } from "node:http";
 import type { Socket } from "node:net";
+import { TurnQuota } from "../turn-quota.ts";
 import { httpsRequired, refuse } from "./connection-refusal.ts";
 import type { TlsAcceptor } from "./tls-acceptor.ts";
 
@@ -7,6 +8,9 @@ import type { TlsAcceptor } from "./tls-acceptor.ts";
 const preface = Buffer.from("PRI * HTTP/2.0");
 /** The first byte of a TLS connection: a handshake record (RFC 8446 §5.1). No HTTP connection begins with it. */
 const tlsHandshake = 0x16;
+
+/** Connections that begin TLS or HTTP in one turn of the event loop. A handshake or a first call takes about a millisecond. */
+const TURN_MAX_CONNECTIONS = 16;
 
 type Protocol = "http1" | "http2";
 
@@ -35,6 +39,14 @@ export interface ConnectionListener {
 export function createConnectionListener(options: ConnectionListenerOptions): ConnectionListener {
   const { http1, http2, firstBytesTimeoutMs, tls, undecidedMax = Number.POSITIVE_INFINITY } = options;
   const undecided = new Set<Socket>();
+  const quota = new TurnQuota(TURN_MAX_CONNECTIONS);
+  const inTurn = (socket: Socket, begin: () => void): void => {
+    // An error destroys the socket. Without a listener it would also end the process.
+    socket.on("error", () => {});
+    quota.run(() => {
+      if (!socket.destroyed) begin();
+    });
+  };
   const serve = (socket: Socket, protocol: Protocol): void => {
     // An HTTP/2 client that ends its side of the connection has left. Otherwise, its session would stay open with the
     // calls in progress.
@@ -50,24 +62,29 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
       clearTimeout(timer);
       undecided.delete(socket);
     };
+    const serveInTurn = (served: Socket, protocol: Protocol): void =>
+      inTurn(served, () => {
+        // A TLS socket is destroyed some time after the socket below it.
+        if (socket.destroyed) return;
+        decided();
+        serve(served, protocol);
+      });
     socket.once("close", decided);
     readProtocol(socket, tls !== undefined, (spoken) => {
       if (spoken === "tls") {
-        tls?.accept(socket, (secured, refusal) =>
-          readProtocol(secured, false, (protocol) => {
-            // A refused connection stays undecided, so that its time is limited.
-            if (refusal !== undefined) return refuse(secured, protocol, refusal);
-            decided();
-            serve(secured, protocol);
-          }),
+        inTurn(socket, () =>
+          tls?.accept(socket, (secured, refusal) =>
+            readProtocol(secured, false, (protocol) => {
+              // A refused connection stays undecided, so that its time is limited.
+              if (refusal !== undefined) return refuse(secured, protocol, refusal);
+              serveInTurn(secured, protocol);
+            }),
+          ),
         );
       } else if (tls?.isRequired === true) {
         tls.refused(socket, "it speaks no TLS");
         refuse(socket, spoken, httpsRequired);
-      } else {
-        decided();
-        serve(socket, spoken);
-      }
+      } else serveInTurn(socket, spoken);
     });
   };
   const closeUndecided = (): void => {
