@@ -263,6 +263,14 @@ test("writes that return large previous values take several turns, so that calle
   expect(member.applier.applyStep(entry)?.results).toHaveLength(6);
 });
 
+test("transactions that read large values take several turns also if they are refused", () => {
+  const member = new TestMember();
+  member.apply(put("big", "x".repeat(3_900_000)));
+  const entry = member.propose(Array.from({ length: 4 }, () => txn([put("a"), range("big"), range("big")])));
+  expect(member.applier.applyStep(entry)).toBeUndefined();
+  expect(member.applier.applyStep(entry)?.results).toMatchObject(Array(4).fill({ type: "refused" }));
+});
+
 test("an entry whose transactions read many keys takes several turns, and continues after a restart", () => {
   const member = new TestMember();
   manyKeys(member, TXN_SCAN_MAX_KEYS);

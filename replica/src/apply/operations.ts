@@ -179,6 +179,8 @@ export class Operations {
     });
     const result = applyTxn({ store: this.#store, leases: this.leases, meter }, txn);
     this.#scannedKeys += meter.scannedKeys;
+    // A refused transaction returns nothing, but has read its values.
+    if (result.type === "refused") this.#turnBytes += meter.returnedBytes;
     return result;
   }
 

@@ -20,6 +20,10 @@ export class TxnMeter {
     return this.#scannedKeys;
   }
 
+  get returnedBytes(): number {
+    return this.#returnedBytes;
+  }
+
   /** `scan`, `delete` and `return` return whether the transaction may continue. */
   scan(keys = 1): boolean {
     this.#scannedKeys += keys;
