@@ -48,7 +48,6 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "./replica-api.ts";
-import { ReplicaError } from "./replica-api.ts";
 import { replicaStatus } from "./replica-status.ts";
 import { ScanTurns } from "./scan-turns.ts";
 import { isSmallRead } from "./small-read.ts";
