@@ -1,10 +1,9 @@
-import { existsSync, fsyncSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { claimUid, deleteClaim, makeClaim, removeDeletedClaims } from "./claim.ts";
-
-vi.mock("node:fs", { spy: true });
 
 let folder: string;
 let dir: string;
@@ -27,8 +26,14 @@ test("a directory keeps its uid, and a new directory in its place gets another o
 test("the rename of a deleted directory is flushed before its files are removed", () => {
   const uid = makeClaim(dir);
   let uidAtFlush: string | undefined;
-  vi.mocked(fsyncSync).mockImplementationOnce(() => {
+  // `vi.mock` would not reach a module that an earlier test file has loaded.
+  const flush = vi.spyOn(fs, "fsyncSync").mockImplementationOnce(() => {
     uidAtFlush = claimUid(join(folder, `deleted-${uid}`));
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    flush.mockRestore();
+    syncBuiltinESMExports();
   });
   deleteClaim(dir, uid);
   expect(uidAtFlush).toBe(uid);
