@@ -1,8 +1,9 @@
-import { EventEmitter } from "node:events";
-import type { Server as HttpServer } from "node:http";
-import type { Socket } from "node:net";
+import { EventEmitter, once } from "node:events";
+import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { PassThrough } from "node:stream";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { text } from "node:stream/consumers";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createConnectionListener } from "./connection-listener.ts";
 
 let routed: string[];
@@ -83,4 +84,18 @@ it("serves a burst of connections in several turns, and skips one that fails whi
   sockets[98]!.destroy(new Error("reset"));
   await expect.poll(() => routed.length).toBe(99);
   expect(String(sockets[99]!.read())).toBe("PRI * HTTP/2.0");
+});
+
+it("answers a burst of HTTP/1 callers that end their side after the request", async () => {
+  const http1 = createHttpServer((_, response) => queueMicrotask(() => response.end("served")));
+  const { accept } = createConnectionListener({ http1, http2() {}, firstBytesTimeoutMs: 60_000 });
+  const accepted = vi.fn(accept);
+  const server = createServer({ allowHalfOpen: true }, accepted).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const callers = Array.from({ length: 100 }, () => connect(port, "127.0.0.1"));
+  await vi.waitFor(() => expect(accepted).toHaveBeenCalledTimes(100), 60_000);
+  const responses = await Promise.all(callers.map((caller) => text(caller.end("GET / HTTP/1.0\r\n\r\n"))));
+  expect(responses.filter((response) => response.endsWith("served"))).toHaveLength(100);
 });

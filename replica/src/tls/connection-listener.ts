@@ -84,7 +84,12 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
       } else if (tls?.isRequired === true) {
         tls.refused(socket, "it speaks no TLS");
         refuse(socket, spoken, httpsRequired);
-      } else serveInTurn(socket, spoken);
+      } else if (spoken === "http2") serveInTurn(socket, spoken);
+      else {
+        // A caller such as `nc -N` ends its side after the request. If node:http reads both at once, it sends no response.
+        decided();
+        serve(socket, spoken);
+      }
     });
   };
   const closeUndecided = (): void => {
