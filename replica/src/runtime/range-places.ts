@@ -1,25 +1,18 @@
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
-import { type ReadMemory, waitExpiredError } from "./read-memory.ts";
-import type { ReplicaError } from "./replica-api.ts";
+import { oncePending } from "./once-pending.ts";
+import { type ReadMemory, type ReadWaiter, waitExpiredError } from "./read-memory.ts";
 
 type PlaceLimits = Pick<RuntimeLimits, "tickMs" | "longRangesMax">;
-
-interface WaitingRange {
-  readonly deadlineMs: number;
-  readonly begin: () => void;
-  readonly reject: (error: ReplicaError) => void;
-}
 
 /** Lets few ranges at a time collect keys in several turns of the event loop, because each may grow to a whole response. */
 export class RangePlaces {
   readonly #clock: Clock;
   readonly #memory: ReadMemory;
   readonly #limits: PlaceLimits;
-  readonly #waiting = new DeadlineQueue<WaitingRange>();
+  readonly #waiting = new DeadlineQueue<ReadWaiter>();
   #taken = 0;
-  #isTickSet = false;
 
   constructor(clock: Clock, memory: ReadMemory, limits: PlaceLimits) {
     this.#clock = clock;
@@ -73,13 +66,11 @@ export class RangePlaces {
   };
 
   /** No event tells that a deadline has passed, or that callers have received their responses. */
-  #setTick(): void {
-    if (this.#isTickSet || this.#waiting.size === 0) return;
-    this.#isTickSet = true;
-    this.#clock.after(this.#limits.tickMs, () => {
-      this.#isTickSet = false;
+  readonly #setTick: () => void = oncePending(
+    (run) => this.#clock.after(this.#limits.tickMs, run),
+    () => {
       this.#beginWaiting();
-      this.#setTick();
-    });
-  }
+      if (this.#waiting.size > 0) this.#setTick();
+    },
+  );
 }

@@ -42,6 +42,12 @@ export class ReadMemory {
   }
 }
 
+export interface ReadWaiter {
+  readonly deadlineMs: number;
+  readonly begin: () => void;
+  readonly reject: (error: ReplicaError) => void;
+}
+
 export function waitExpiredError(): ReplicaError {
   return new ReplicaError(
     "deadline-exceeded",

@@ -2,8 +2,9 @@ import type { KeyValue } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
-import { memoryOf, type ReadMemory, waitExpiredError } from "./read-memory.ts";
-import type { PacedOptions, ReplicaError } from "./replica-api.ts";
+import { oncePending } from "./once-pending.ts";
+import { memoryOf, type ReadMemory, type ReadWaiter, waitExpiredError } from "./read-memory.ts";
+import type { PacedOptions } from "./replica-api.ts";
 
 /** Most composite reads that begin before the bytes of their later operations are counted. */
 const UNCOUNTED_READS_MAX = 4;
@@ -13,11 +14,8 @@ const TURN_CHECKS_MAX = 128;
 
 type PacerLimits = Pick<RuntimeLimits, "tickMs" | "readTurnMaxBytes" | "readTurnMaxMs">;
 
-interface WaitingRead {
-  readonly deadlineMs: number;
+interface WaitingRead extends ReadWaiter {
   readonly isSmall: () => boolean;
-  readonly begin: () => void;
-  readonly reject: (error: ReplicaError) => void;
 }
 
 /**
@@ -39,7 +37,6 @@ export class ReadPacer {
   #uncountedReads = 0;
   /** Whether `#beginWaiting` will run in this turn or the next. */
   #isDue = false;
-  #isTickSet = false;
 
   constructor(clock: Clock, memory: ReadMemory, limits: PacerLimits) {
     this.#clock = clock;
@@ -158,14 +155,12 @@ export class ReadPacer {
   }
 
   /** No event tells that a deadline has passed, or that callers have received their responses. */
-  #setTick(): void {
-    if (this.#isTickSet) return;
-    this.#isTickSet = true;
-    this.#clock.after(this.#limits.tickMs, () => {
-      this.#isTickSet = false;
+  readonly #setTick = oncePending(
+    (run) => this.#clock.after(this.#limits.tickMs, run),
+    () => {
       if (!this.#isDue) this.#nextTurn();
-    });
-  }
+    },
+  );
 }
 
 function mayPass({ isSmall }: WaitingRead): boolean {

@@ -1,5 +1,6 @@
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
+import { oncePending } from "./once-pending.ts";
 
 /** Most scans that take a step in one turn of the event loop. */
 const TURN_MAX_SCANS = 8;
@@ -18,7 +19,6 @@ export class ScanTurns {
   readonly #clock: Clock;
   readonly #waiting = new DeadlineQueue<{ readonly deadlineMs: number; readonly resume: () => void }>();
   readonly #continuing: (() => void)[] = [];
-  #isDue = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -35,20 +35,18 @@ export class ScanTurns {
       });
   }
 
-  #setNextTurn(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    this.#clock.soon(this.#nextTurn);
-  }
+  readonly #setNextTurn = oncePending(
+    (run) => this.#clock.soon(run),
+    () => this.#nextTurn(),
+  );
 
-  readonly #nextTurn = (): void => {
+  #nextTurn(): void {
     const nowMs = this.#clock.nowMs();
-    this.#isDue = false;
     for (const { resume } of this.#waiting.takeExpired(nowMs)) resume();
     for (let scans = 0; scans < TURN_MAX_SCANS; scans++) {
       const resume = this.#continuing.shift() ?? this.#waiting.take(nowMs)?.resume;
       resume?.();
     }
     if (this.#continuing.length + this.#waiting.size > 0) this.#setNextTurn();
-  };
+  }
 }
