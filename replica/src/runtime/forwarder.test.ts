@@ -16,7 +16,7 @@ interface Asked {
   readonly operations: number;
   readonly answer: (outcomes?: readonly WriteOutcome[]) => Promise<void>;
   /** Breaks the connection. */
-  readonly fail: () => Promise<void>;
+  readonly fail: (sent?: boolean) => Promise<void>;
 }
 
 /** A follower of member 2. */
@@ -35,8 +35,8 @@ function follower() {
         resolve(encodeOutcomes(outcomes));
         return clock.settle();
       };
-      const fail = (): Promise<void> => {
-        reject(new ForwardError("the connection is lost", true));
+      const fail = (sent = true): Promise<void> => {
+        reject(new ForwardError("the connection is lost", sent));
         return clock.settle();
       };
       asked.push({ leader, operations, answer, fail });
@@ -90,6 +90,18 @@ test("writes to a new leader do not wait for responses of an unreachable former 
 
   forwarder.expire(limits.formerLeaderAnswerMs);
   for (const error of await Promise.all(sent)) expect(error).toMatchObject({ outcome: "unknown" });
+});
+
+test("a write that is too late to be sent does not report a missing leader, or delay others", async () => {
+  const { clock, asked, turn, write } = follower();
+  const late = write();
+  await clock.advance(59_999.5);
+  turn();
+  await asked[0]!.fail(false);
+  void write();
+  turn();
+  expect(asked).toHaveLength(2);
+  expect(await late).toMatchObject({ reason: "deadline-exceeded", outcome: "not-applied" });
 });
 
 test("a member that leads again still answers earlier writes", async () => {

@@ -12,11 +12,13 @@ import { namesOf, REQUESTS_NAMED_MAX } from "./request-context.ts";
 import {
   canBeResent,
   cutOffError,
+  expiredError,
   mayGoElsewhere,
   type QueuedWrite,
   unknownOutcomeError,
   type WriteQueue,
 } from "./write-queue.ts";
+import { type WindowPlace, WriteWindow } from "./write-window.ts";
 
 export interface ForwarderParts {
   readonly queue: WriteQueue;
@@ -50,6 +52,8 @@ export class Forwarder {
   readonly #parts: ForwarderParts;
   readonly #sent = new Set<SentBatch>();
   #leader: MemberId = NO_MEMBER;
+  /** Each leader has its own window, so that messages to a former leader do not delay other writes. */
+  #last: { readonly leader: MemberId; readonly window: WriteWindow } | undefined;
   /** Whether the last leader was silent at the last check. */
   #wasSilent = false;
   /**
@@ -103,25 +107,27 @@ export class Forwarder {
 
   /** Called in each turn of a follower's loop. Sends the waiting writes in as few messages as possible. */
   sendWaiting(nowMs: number): void {
-    const { queue, clock, limits, isLeaderSilent } = this.#parts;
+    const { queue, clock, isLeaderSilent } = this.#parts;
     const leader = this.#leader;
     if (leader === NO_MEMBER) return;
     this.#wasSilent = isLeaderSilent();
     if (queue.waiting === 0 || this.#wasSilent || nowMs < this.#askAgainMs) return;
-    while (queue.waiting > 0 && this.#underWay() < limits.forwardsUnderWayMax) {
-      const batch = queue.next(limits.forwardTargetBytes);
+    const window = this.#windowOf(leader);
+    for (let batch = window.next(nowMs); batch !== undefined; batch = window.next(nowMs)) {
       queue.take(batch);
       if (batch.writes.length === 0) continue;
       const encoded = encodeWrites(queue, batch.writes, { originTimeMs: clock.wallMs() });
-      if (encoded !== undefined) void this.#send(leader, encoded);
+      if (encoded !== undefined) void this.#send(leader, encoded, window.enter(batch, nowMs));
     }
   }
 
-  /** Messages without a response from the current leader. Those to a former leader do not delay other writes. */
-  #underWay(): number {
-    let count = 0;
-    for (const { leader } of this.#sent) if (leader === this.#leader) count += 1;
-    return count;
+  #windowOf(leader: MemberId): WriteWindow {
+    if (this.#last?.leader !== leader) {
+      const { queue, limits } = this.#parts;
+      const { forwardTargetBytes: targetBytes, forwardsUnderWayMax: batchesMax } = limits;
+      this.#last = { leader, window: new WriteWindow({ queue, limits, targetBytes, batchesMax }) };
+    }
+    return this.#last.window;
   }
 
   /** Fails writes at their deadline. A member that is cut off fails a write earlier if its caller can resend it. */
@@ -140,8 +146,13 @@ export class Forwarder {
     if (!isPassedOn || !write.isRepeatable) this.#failed(write, error);
   }
 
-  async #send(leader: MemberId, { writes, operations, data }: EncodedWrites): Promise<void> {
-    const { transport, wakeLoop } = this.#parts;
+  async #send(
+    leader: MemberId,
+    { writes, operations, data }: EncodedWrites,
+    place: WindowPlace,
+  ): Promise<void> {
+    const { transport, clock, wakeLoop } = this.#parts;
+    const window = this.#windowOf(leader);
     const sent = { leader, writes, answerByMs: Number.POSITIVE_INFINITY, isPassedOn: false };
     this.#sent.add(sent);
     const deadlineMs = Math.max(...writes.map((write) => write.deadlineMs));
@@ -152,13 +163,15 @@ export class Forwarder {
       const outcomes = decodeOutcomes(answered);
       if (outcomes.length !== operations.length)
         throw new Error("the leader returned results for another number of operations");
+      if (outcomes[0]?.type !== "failed") window.completed(place, clock.nowMs());
       this.#answered(sent, outcomes);
     } catch (error) {
-      const failure = forwardFailure(error);
+      const failure = forwardFailure(error, deadlineMs - clock.nowMs());
       passing.ended(failure.reason);
       for (const write of writes) this.#failedIn(sent, write, failure);
     }
     this.#sent.delete(sent);
+    window.leave(place, clock.nowMs());
     wakeLoop();
   }
 
@@ -229,8 +242,10 @@ function lateError(): ReplicaError {
   return unknownOutcomeError("the leader did not answer before the deadline");
 }
 
-function forwardFailure(error: unknown): ReplicaError {
+function forwardFailure(error: unknown, leftMs: number): ReplicaError {
   if (error instanceof ForwardError && !error.sent) {
+    // The transport sends nothing in the last millisecond.
+    if (leftMs < 1) return expiredError();
     const message = "the leader can't be reached: the write was not applied; try again";
     return new ReplicaError("no-leader", message, { outcome: "not-applied", cause: error });
   }

@@ -19,6 +19,18 @@ export const limits = {
    * whose writes have timed out send new ones.
    */
   unappliedMaxBytes: 64 * 1024 * 1024,
+  /** Below that, the bytes in progress are limited to those that were completed in this time, but not to less than the minimum. */
+  writeWindowMs: 1000,
+  writeWindowMinBytes: 4 * 1024 * 1024,
+  /** When writes in progress take this long, renewals and small writes pass the others that wait. */
+  passingAfterMs: 100,
+  smallWriteMaxBytes: 4096,
+  /** For each of these two lanes: the target size of a batch, and most batches and bytes in progress. */
+  passingTargetBytes: 64 * 1024,
+  passingBatchesMax: 32,
+  passingMaxBytes: 256 * 1024,
+  /** The queue of writes counts as overloaded for this long after a write has expired in its backlog. */
+  overloadLastsMs: 5000,
   /** Most bytes of committed entries that are handed out at once. */
   committedMaxBytes: 4 * 1024 * 1024,
   /** Most read-index requests that wait on the leader. */

@@ -12,15 +12,17 @@ import {
   type QueuedWrite,
   tooLargeError,
   unknownOutcomeError,
+  type WriteBatch,
   type WriteQueue,
 } from "./write-queue.ts";
 import { tracesOf } from "./write-trace.ts";
 import { needsRoom } from "./write-unrefused.ts";
+import { type WindowPlace, WriteWindow } from "./write-window.ts";
 
 /** A proposed entry that is neither applied nor replaced yet. */
 interface ProposedEntry {
   readonly term: bigint;
-  readonly sinceMs: number;
+  readonly place: WindowPlace;
   readonly writes: readonly QueuedWrite[];
 }
 
@@ -36,7 +38,7 @@ interface ProposalsParts {
   readonly putRefusal?: () => ReplicaError | undefined;
   readonly comparableStateHash?: () => StateHash | undefined;
   readonly stages?: RequestStages;
-  /** May use any clock, because only differences matter. */
+  /** The clock of the deadlines. */
   readonly nowMs?: () => number;
   readonly metrics?: RuntimeMetrics;
 }
@@ -56,14 +58,20 @@ export class Proposals {
   readonly #proposed = new Map<bigint, readonly ProposedEntry[]>();
   readonly #nowMs: () => number;
   readonly #metrics: RuntimeMetrics;
-  /** The size of all writes in `#proposed`. */
-  #proposedBytes = 0;
+  readonly #window: WriteWindow;
   #comparedIndex = 0n;
   #appliedTerm = 0n;
 
   constructor(parts: ProposalsParts) {
     this.#parts = parts;
-    this.#queue = parts.queue;
+    const { queue, limits } = parts;
+    this.#queue = queue;
+    this.#window = new WriteWindow({
+      queue,
+      limits,
+      targetBytes: limits.entryTargetBytes,
+      batchesMax: Number.POSITIVE_INFINITY,
+    });
     this.#nowMs = parts.nowMs ?? (() => 0);
     this.#metrics = parts.metrics ?? noMetrics;
   }
@@ -75,12 +83,10 @@ export class Proposals {
 
   /** Proposes the waiting writes in as few entries as possible. If there is no room, the rest waits. */
   proposeWaiting(propose: Propose): void {
-    const queue = this.#queue;
-    while (queue.waiting > 0 && this.#proposedBytes < this.#parts.limits.unappliedMaxBytes) {
-      const batch = queue.next(this.#parts.limits.entryTargetBytes);
-      const writes = this.#withRoom(batch.writes);
-      if (writes.length > 0 && !this.#propose(writes, propose)) return;
-      queue.take(batch);
+    for (;;) {
+      const batch = this.#window.next(this.#nowMs());
+      if (batch === undefined || !this.#propose(batch, propose)) return;
+      this.#queue.take(batch);
     }
   }
 
@@ -94,7 +100,9 @@ export class Proposals {
   }
 
   /** Returns false if the writes must wait. */
-  #propose(waiting: readonly QueuedWrite[], propose: Propose): boolean {
+  #propose(batch: WriteBatch, propose: Propose): boolean {
+    const waiting = this.#withRoom(batch.writes);
+    if (waiting.length === 0) return true;
     const stateHash = this.#nextStateHash();
     const { wallMs, clusterTimeMs } = this.#parts;
     const header = { originTimeMs: wallMs(), clusterTimeMs: clusterTimeMs?.(), stateHash };
@@ -109,8 +117,8 @@ export class Proposals {
     }
     if (stateHash !== undefined) this.#comparedIndex = stateHash.appliedIndex;
     const before = this.#proposed.get(result.index) ?? [];
-    this.#proposed.set(result.index, [...before, { term: result.term, sinceMs: this.#nowMs(), writes }]);
-    this.#proposedBytes += sizeOf(writes);
+    const place = this.#window.enter(batch, this.#nowMs());
+    this.#proposed.set(result.index, [...before, { term: result.term, place, writes }]);
     this.#metrics.entryOperations.observe(operations.length);
     this.#metrics.entryBytes.observe(data.length);
     for (const write of writes) write.traces = tracesOf(write.requests);
@@ -132,9 +140,10 @@ export class Proposals {
     const proposed = this.#proposed.get(entry.index);
     if (proposed === undefined) return;
     this.#remove(entry.index);
-    for (const { term, sinceMs, writes } of proposed) {
+    for (const { term, place, writes } of proposed) {
       if (term === entry.term) {
-        this.#metrics.commitDuration.observe((this.#nowMs() - sinceMs) / 1000);
+        this.#metrics.commitDuration.observe((this.#nowMs() - place.sinceMs) / 1000);
+        this.#window.completed(place, this.#nowMs());
         this.#parts.stages?.applied(entry, startMs, writes);
         this.#answerAll(writes, results);
       } else for (const write of writes) this.#queue.failed(write, replacedError());
@@ -143,7 +152,7 @@ export class Proposals {
   }
 
   #remove(index: bigint): void {
-    for (const { writes } of this.#proposed.get(index)!) this.#proposedBytes -= sizeOf(writes);
+    for (const { place } of this.#proposed.get(index)!) this.#window.leave(place, this.#nowMs());
     this.#proposed.delete(index);
   }
 
@@ -205,10 +214,6 @@ export class Proposals {
     }
     this.#proposed.clear();
   }
-}
-
-function sizeOf(writes: readonly QueuedWrite[]): number {
-  return writes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
 }
 
 function replacedError(): ReplicaError {

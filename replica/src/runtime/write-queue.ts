@@ -6,12 +6,14 @@ import type { RuntimeLimits } from "./limits.ts";
 import { ENTRY_PREVIOUS_MAX_VALUES, maxPreviousValues } from "./previous-values.ts";
 import { type CallOptions, ReplicaError, type WriteOutcome } from "./replica-api.ts";
 import { canFailOver, type RequestContext } from "./request-context.ts";
+import { laneOf, type WriteLane } from "./write-lane.ts";
 import type { WriteTrace } from "./write-trace.ts";
 
 /** The writes of one call, from their arrival until they are answered. */
 export interface QueuedWrite {
   readonly operations: readonly WriteOperation[];
   readonly sizeBytes: number;
+  readonly lane: WriteLane;
   /** Most keys that the writes may change. */
   readonly maxKeys: number;
   readonly maxPreviousValues: number;
@@ -37,9 +39,13 @@ export interface QueuedWrite {
 }
 
 export interface WriteBatch {
+  readonly lane: WriteLane;
   readonly writes: readonly QueuedWrite[];
-  /** The number of taken places in the queue, including those of settled writes. */
-  readonly taken: number;
+  readonly sizeBytes: number;
+  /** The number of places at the front of the queue from which the batch was chosen. */
+  readonly visited: number;
+  /** The writes in these places that keep waiting. */
+  readonly passed: readonly QueuedWrite[];
 }
 
 const NONE: readonly never[] = [];
@@ -54,6 +60,8 @@ export class WriteQueue {
   #waiting: QueuedWrite[] = [];
   #waitingBytes = 0;
   #unanswered = 0;
+  /** Set while writes expire in a backlog. */
+  #overloadEndMs: number | undefined;
   #closed: ReplicaError | undefined;
 
   constructor(limits: RuntimeLimits) {
@@ -62,6 +70,15 @@ export class WriteQueue {
 
   get waiting(): number {
     return this.#waiting.length;
+  }
+
+  /** Whether more waits than fits into one entry. */
+  get hasBacklog(): boolean {
+    return this.#waitingBytes > this.#limits.entryTargetBytes;
+  }
+
+  get lastDeadlineMs(): number | undefined {
+    return this.#waiting.at(-1)?.deadlineMs;
   }
 
   /** The number of calls without an answer, wherever their writes are. */
@@ -84,13 +101,15 @@ export class WriteQueue {
     }
     const { entryMaxBytes, proposalQueueMaxBytes: limit } = this.#limits;
     if (sizeBytes + BATCH_OVERHEAD_BYTES > entryMaxBytes) return Promise.reject(tooLargeError(entryMaxBytes));
-    if (this.#waitingBytes + sizeBytes > limit) return Promise.reject(queueFullError(limit));
-    this.#waitingBytes += sizeBytes;
+    const lane = laneOf(operations, sizeBytes, this.#limits);
+    const reserveBytes = lane === "lease" ? this.#limits.passingMaxBytes : 0;
+    if (this.#waitingBytes + sizeBytes > limit + reserveBytes) return Promise.reject(queueFullError(limit));
     this.#unanswered += 1;
     return new Promise((resolve, reject) => {
-      this.#waiting.push({
+      this.#insert({
         operations,
         sizeBytes,
+        lane,
         maxKeys,
         maxPreviousValues: previousValues,
         deadlineMs,
@@ -107,36 +126,62 @@ export class WriteQueue {
     });
   }
 
-  /** The next writes that fit into one entry together. No write may use up the limits of the others. */
-  next(targetBytes: number): WriteBatch {
+  /**
+   * Under overload, the leader places a forwarded write by its deadline. It has waited on its follower already, and at the
+   * end of the queue it would always be too late.
+   */
+  #insert(write: QueuedWrite): void {
+    if (this.#overloadEndMs !== undefined && !write.forward && write.lane !== "lease") {
+      const before = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= write.deadlineMs);
+      this.#waiting.splice(before + 1, 0, write);
+    } else this.#waiting.push(write);
+    this.#waitingBytes += write.sizeBytes;
+  }
+
+  /**
+   * The next writes that fit into one entry together. No write may use up the limits of the others. The main lane takes writes
+   * of all lanes. It passes those with a deadline before `minDeadlineMs`, except renewals: a late one still keeps its lease.
+   */
+  next(lane: WriteLane, targetBytes: number, minDeadlineMs = Number.NEGATIVE_INFINITY): WriteBatch {
+    const passed: QueuedWrite[] = [];
     const writes: QueuedWrite[] = [];
     let operations = 0;
     let keys = 0;
     let previousValues = 0;
     let bytes = 0;
-    let taken = 0;
-    for (const write of this.#waiting) {
+    let visited = 0;
+    for (; visited < this.#waiting.length; visited++) {
+      const write = this.#waiting[visited]!;
+      if (write.settled) continue;
+      const isLate = write.deadlineMs < minDeadlineMs && write.lane !== "lease";
+      if (lane === "main" ? isLate : write.lane !== lane) {
+        passed.push(write);
+        continue;
+      }
       const isFull =
         bytes + write.sizeBytes > targetBytes ||
         operations + write.operations.length > this.#limits.entryMaxOperations ||
         keys + write.maxKeys > ENTRY_DELETE_MAX_KEYS ||
         previousValues + write.maxPreviousValues > ENTRY_PREVIOUS_MAX_VALUES;
       if (writes.length > 0 && isFull) break;
-      taken += 1;
-      if (write.settled) continue;
       writes.push(write);
       bytes += write.sizeBytes;
       operations += write.operations.length;
       keys += write.maxKeys;
       previousValues += write.maxPreviousValues;
     }
-    return { writes, taken };
+    return { lane, writes, sizeBytes: bytes, visited, passed };
   }
 
-  take({ taken }: WriteBatch): void {
-    const gone = taken === this.#waiting.length ? this.#waiting : this.#waiting.splice(0, taken);
-    if (gone === this.#waiting) this.#waiting = [];
-    for (const write of gone) {
+  take({ visited, passed }: WriteBatch): void {
+    const front = this.#waiting.splice(0, visited);
+    if (passed.length > 0) this.#waiting = passed.concat(this.#waiting);
+    let kept = 0;
+    for (const write of front) {
+      if (write === passed[kept]) {
+        kept += 1;
+        continue;
+      }
       write.isWaiting = false;
       this.#waitingBytes -= write.sizeBytes;
     }
@@ -160,8 +205,7 @@ export class WriteQueue {
     for (const trace of write.traces) trace.ended(error.reason);
     write.traces = NONE;
     if (!mayBeApplied(write)) write.refusal = error;
-    this.#waiting.push(write);
-    this.#waitingBytes += write.sizeBytes;
+    this.#insert(write);
     return true;
   }
 
@@ -173,9 +217,12 @@ export class WriteQueue {
 
   /** Fails waiting writes at their deadline. A member that is cut off fails a write earlier if its caller tries other members. */
   expire(nowMs: number, error: () => ReplicaError, isCutOff = false): void {
+    if (nowMs >= (this.#overloadEndMs ?? nowMs)) this.#overloadEndMs = undefined;
     for (const write of this.#waiting) {
       const isDue = write.deadlineMs <= nowMs || (isCutOff && canFailOver(write.requests));
-      if (isDue) this.#fail(write, write.refusal ?? error());
+      if (!isDue) continue;
+      if (this.hasBacklog) this.#overloadEndMs = nowMs + this.#limits.overloadLastsMs;
+      this.#fail(write, write.refusal ?? error());
     }
     this.#dropSettled();
   }

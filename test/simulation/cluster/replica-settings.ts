@@ -75,7 +75,7 @@ function drawLimits(shape: Shape, random: Random): RuntimeLimits {
   const { appendMaxBytes, inflightMaxMessages, entryMaxOperations, compactionMarginEntries } = shape.limits;
   const { services } = shape;
   const { deleteStepMaxKeys, clusterTimeSavedMs, watchStepMaxRecords } = services ?? limits;
-  return {
+  const drawn = {
     ...limits,
     deleteStepMaxKeys,
     clusterTimeSavedMs,
@@ -109,6 +109,9 @@ function drawLimits(shape: Shape, random: Random): RuntimeLimits {
     snapshotStalledMs: 4_000,
     snapshotRetryMs: 200,
   };
+  // With tiny entries, a few writes are a backlog, in which they pass each other.
+  const backlog = { writeWindowMinBytes: 200, passingAfterMs: 1, smallWriteMaxBytes: 80 };
+  return drawn.entryTargetBytes === 200 ? { ...drawn, ...backlog } : drawn;
 }
 
 /** A third of a heartbeat, because most events of an idle cluster are ticks. */

@@ -1,0 +1,129 @@
+import type { RuntimeLimits } from "./limits.ts";
+import { PASSING_LANES, type WriteLane } from "./write-lane.ts";
+import type { WriteBatch, WriteQueue } from "./write-queue.ts";
+
+/** A write is expected to need this multiple of the time that the last batch took. */
+const DURATION_MARGIN = 1.5;
+
+/** But at most this share of the time that the last write in the queue has left, so that some write always qualifies. */
+const NEEDED_MAX_SHARE = 3 / 4;
+
+/** The completed bytes of `writeWindowMs` are counted in this many parts. */
+const PERIOD_PARTS = 10;
+
+interface WindowParts {
+  readonly queue: WriteQueue;
+  readonly limits: RuntimeLimits;
+  readonly targetBytes: number;
+  /** Most batches of the main lane in progress. */
+  readonly batchesMax: number;
+}
+
+/** A batch in progress. */
+export interface WindowPlace {
+  readonly lane: WriteLane;
+  readonly sizeBytes: number;
+  readonly sinceMs: number;
+}
+
+/**
+ * Decides which waiting writes are proposed or forwarded next (ADR 26). A write in progress can't be withdrawn or passed. So
+ * only as many bytes are in progress as the network and the disks have recently completed, and a backlog stays in the queue.
+ */
+export class WriteWindow {
+  readonly #parts: WindowParts;
+  readonly #lanes: Record<WriteLane, { readonly places: Set<WindowPlace>; bytes: number }> = {
+    main: { places: new Set(), bytes: 0 },
+    small: { places: new Set(), bytes: 0 },
+    lease: { places: new Set(), bytes: 0 },
+  };
+  /** The completed bytes of the main lane, oldest first. */
+  readonly #completed: { readonly sinceMs: number; bytes: number }[] = [];
+  #lastDurationMs = 0;
+
+  constructor(parts: WindowParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns undefined if all writes have to wait. The caller takes the batch from the queue. */
+  next(nowMs: number): WriteBatch | undefined {
+    const { queue, targetBytes } = this.#parts;
+    if (queue.waiting === 0) return undefined;
+    const hasRoom = this.#hasRoom(nowMs);
+    const mayPass = (!hasRoom || queue.hasBacklog) && this.#isSlow(nowMs);
+    const passing = mayPass ? this.#nextPassing() : undefined;
+    if (passing !== undefined || !hasRoom) return passing;
+    const batch = queue.next("main", targetBytes, this.#minDeadlineMs(nowMs));
+    // The leader queues a forwarded batch as one write, so a renewal in it would wait like the large writes.
+    const hidesRenewal = hasLane(batch, "lease") && hasLane(batch, "main");
+    return hidesRenewal ? (this.#nextPassing() ?? batch) : batch;
+  }
+
+  #nextPassing(): WriteBatch | undefined {
+    const { queue, limits } = this.#parts;
+    for (const lane of PASSING_LANES) {
+      const { places, bytes } = this.#lanes[lane];
+      if (places.size >= limits.passingBatchesMax || bytes >= limits.passingMaxBytes) continue;
+      const batch = queue.next(lane, limits.passingTargetBytes);
+      if (batch.writes.length > 0) return batch;
+    }
+    return undefined;
+  }
+
+  enter({ lane, sizeBytes }: WriteBatch, nowMs: number): WindowPlace {
+    const place = { lane, sizeBytes, sinceMs: nowMs };
+    this.#lanes[lane].places.add(place);
+    this.#lanes[lane].bytes += sizeBytes;
+    return place;
+  }
+
+  leave(place: WindowPlace, nowMs: number): void {
+    // A batch that has failed would have taken at least this long.
+    if (place.lane === "main") this.#lastDurationMs = Math.max(this.#lastDurationMs, nowMs - place.sinceMs);
+    this.#lanes[place.lane].places.delete(place);
+    this.#lanes[place.lane].bytes -= place.sizeBytes;
+  }
+
+  /** Counts a batch that was applied. */
+  completed({ lane, sizeBytes, sinceMs }: WindowPlace, nowMs: number): void {
+    if (lane !== "main") return;
+    this.#lastDurationMs = nowMs - sinceMs;
+    const last = this.#completed.at(-1);
+    if (last !== undefined && nowMs - last.sinceMs < this.#parts.limits.writeWindowMs / PERIOD_PARTS) {
+      last.bytes += sizeBytes;
+      return;
+    }
+    this.#completed.push({ sinceMs: nowMs, bytes: sizeBytes });
+    if (this.#completed.length > PERIOD_PARTS) this.#completed.shift();
+  }
+
+  #hasRoom(nowMs: number): boolean {
+    const { limits, batchesMax } = this.#parts;
+    const { places, bytes } = this.#lanes.main;
+    if (places.size >= batchesMax || bytes >= limits.unappliedMaxBytes) return false;
+    if (bytes < limits.writeWindowMinBytes) return true;
+    const recent = this.#completed.filter(({ sinceMs }) => nowMs - sinceMs < limits.writeWindowMs);
+    return bytes < recent.reduce((sum, part) => sum + part.bytes, 0);
+  }
+
+  #isSlow(nowMs: number): boolean {
+    const [oldest] = this.#lanes.main.places;
+    const durationMs = Math.max(this.#lastDurationMs, nowMs - (oldest?.sinceMs ?? nowMs));
+    return durationMs >= this.#parts.limits.passingAfterMs;
+  }
+
+  /**
+   * Writes with an earlier deadline let the others go first. Under overload, the oldest write is always close to its deadline,
+   * so in the order of arrival none would be answered in time.
+   */
+  #minDeadlineMs(nowMs: number): number | undefined {
+    const { hasBacklog, lastDeadlineMs = nowMs } = this.#parts.queue;
+    const lastLeftMs = lastDeadlineMs - nowMs;
+    if (!hasBacklog || lastLeftMs <= 0) return undefined;
+    return nowMs + Math.min(this.#lastDurationMs * DURATION_MARGIN, lastLeftMs * NEEDED_MAX_SHARE);
+  }
+}
+
+function hasLane({ writes }: WriteBatch, lane: WriteLane): boolean {
+  return writes.some((write) => write.lane === lane);
+}
