@@ -3,7 +3,7 @@ import * as http2 from "node:http2";
 import * as net from "node:net";
 import { create } from "@bufbuild/protobuf";
 import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
-import { Outcome, PutRequestSchema, Reason } from "@rstore/proto/rstore/v1/kv";
+import { Outcome, PutRequestSchema, Reason, TxnResponseSchema } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test, vi } from "vitest";
 import { Client } from "./client.ts";
 import { textFrom } from "./index.ts";
@@ -177,6 +177,54 @@ describe("batching", () => {
     const client = clientOf([fake]);
     await Promise.all([client.put("a", "1"), client.put("b", "2")]);
     expect(fake.batches.map(({ operations }) => operations.length)).toEqual([2, 1, 1]);
+  });
+
+  test.each([
+    ["is retried with a new number if others have taken all room", 0n, [1n, 2n]],
+    ["is retried with a new number if others have taken some room", 4_194_303n, [1n, 2n]],
+    ["is not retried if it had all room", 4_194_304n, [1n]],
+  ])("a single transaction whose result does not fit %s", async (_, limit, expected) => {
+    const refused = { subject: "txn_result_max_bytes", limit };
+    const sequences: unknown[] = [];
+    const fake = await replica({
+      operation: ({ operation }) => {
+        if (operation.case === "txn") sequences.push(operation.value.requestId?.sequence);
+        if (sequences.length > 1) return { case: "txn", value: create(TxnResponseSchema) };
+        return operationError(Reason.LIMIT_EXCEEDED, Outcome.NOT_APPLIED, refused);
+      },
+    });
+    fake.store.hasSessions = true;
+    const [{ status }] = await Promise.allSettled([
+      clientOf([fake]).txn({ success: [{ type: "put", key: "a", value: "1" }] }),
+    ]);
+    expect(sequences).toEqual(expected);
+    expect(status).toBe(expected.length > 1 ? "fulfilled" : "rejected");
+  });
+
+  test("a read-only transaction is sent again alone if its range ends before its limit in a shared response", async () => {
+    const range = { case: "range" as const, value: { keyValues: [{}], more: true } };
+    const nested = create(TxnResponseSchema, { results: [{ result: range }] });
+    const value = create(TxnResponseSchema, {
+      succeeded: true,
+      results: [{ result: { case: "txn", value: nested } }],
+    });
+    const fake = await replica({ operation: () => ({ case: "txn", value }) });
+    const client = clientOf([fake]);
+    const read = (limit: number) =>
+      client.txn({ success: [{ type: "txn", failure: [{ type: "range", prefix: "", limit }] }] });
+    const write = client.txn({
+      success: [
+        {
+          type: "txn",
+          failure: [
+            { type: "range", prefix: "" },
+            { type: "delete", key: "a" },
+          ],
+        },
+      ],
+    });
+    await Promise.all([write, read(0), read(1), read(2)]);
+    expect(fake.batches.map(({ operations }) => operations.length)).toEqual([4, 1, 1]);
   });
 
   test("writes that return previous values are sent separately, so that each response has room", async () => {

@@ -9,6 +9,7 @@ import {
   namedAttemptError,
 } from "./attempt-error.ts";
 import type { Opened } from "./connection-race.ts";
+import { isCutRead } from "./cut-read.ts";
 import { encode } from "./encode.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { timeoutText } from "./error-texts.ts";
@@ -258,6 +259,12 @@ export class Lane {
       const pending = batch[i]!;
       if (pending.settled) continue;
       const { result } = response.results[i]!;
+      // The reads of a batch share the room of its response, so even a small range can be cut.
+      if (batch.length > 1 && isCutRead(pending.operation, result)) {
+        pending.alone = true;
+        this.#enqueue(pending);
+        continue;
+      }
       if (result.case !== "error" && result.case !== undefined) {
         pending.resolve({ result, header });
         continue;
@@ -286,15 +293,15 @@ export class Lane {
   #fail(pending: PendingOperation, error: AttemptError, batchLength: number): void {
     const { write, mayResend = false } = this.#options;
     const returnsTooMuch = error.facts.subject === "txn_result_max_bytes";
+    if (returnsTooMuch && error.applied === "no") {
+      // The state machine refused the write, so no attempt was applied. A new number is needed, because the session
+      // would repeat the refusal for this one.
+      pending.endWrite();
+      pending.doubtful = false;
+    }
     const isTooLarge = error.reason === "too-large" || returnsTooMuch;
     if (isTooLarge && batchLength > 1 && (!write || error.applied === "no")) {
       pending.alone = true;
-      if (returnsTooMuch) {
-        // The state machine refused the write, so no attempt was applied. A new number is needed, because the session
-        // would repeat the refusal for this one.
-        pending.endWrite();
-        pending.doubtful = false;
-      }
       this.#enqueue(pending);
       return;
     }

@@ -1,6 +1,6 @@
 import type { AttemptError } from "./attempt-error.ts";
 import { withoutOutcome, withTimeoutText } from "./error-texts.ts";
-import { type Reason, RstoreError } from "./errors.ts";
+import { type ErrorFacts, type Reason, RstoreError } from "./errors.ts";
 
 /** Temporary failures, such as an election, a restart or a full queue. */
 const passing: ReadonlySet<Reason> = new Set<Reason>([
@@ -45,7 +45,16 @@ const decided: ReadonlySet<Reason> = new Set<Reason>([
 
 /** Whether the same request may succeed later or at another replica. */
 export function passes({ reason, facts }: Pick<AttemptError, "reason" | "facts">): boolean {
+  if (lacksSharedRoom(facts)) return true;
   return passing.has(reason) && !lastingLimits.has(facts.subject) && facts.subject !== forgottenAnswer;
+}
+
+/** The limit of one transaction's result. It is the same in all clusters. */
+const txnResultMaxBytes = 4n * 1024n * 1024n;
+
+/** Whether a transaction got a lower limit than usual, because others in its log entry returned much. */
+function lacksSharedRoom({ subject, limit = 0n }: ErrorFacts): boolean {
+  return subject === "txn_result_max_bytes" && limit < txnResultMaxBytes;
 }
 
 /** The subject of the error for a write whose sequence number the session has forgotten. */
