@@ -36,6 +36,10 @@ test.each([
   expect(errorOf(status).message).toContain(`a proxy or another server there ${text}`);
 });
 
+test("HTTP 431 does not suggest that the address is wrong", () => {
+  expect(errorOf(431).message).toContain("the headers of the request are too large");
+});
+
 test("an error of a gateway is not taken for that of a replica because it has a field `code`", () => {
   const { message } = errorOf(401, "application/json", '{"code":"UNAUTHORIZED","message":"no key"}');
   expect(message).toContain("https://a answered HTTP 401");

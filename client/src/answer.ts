@@ -56,6 +56,7 @@ function foreignError({ status, contentType }: Answer, url: string): AttemptErro
   }
   let hint = "is it an rstore client port?";
   if (status === 429) hint = "a proxy there limits the number of requests";
+  else if (status === 431) hint = "the headers of the request are too large";
   else if (status >= 300 && status < 400) hint = "a proxy or another server there redirects the request";
   else if (status === 401 || status === 403) hint = "a proxy or another server there refuses access";
   else if (status >= 502 && status <= 504) hint = "a proxy there gets no answer from a replica";

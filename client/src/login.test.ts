@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import { connectAs } from "./login.ts";
-import type { Channel, ReplicaConnection, RequestOptions } from "./transport.ts";
+import type { Channel, ReplicaConnection, RequestOptions, StreamOptions } from "./transport.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -36,6 +36,7 @@ test.each([
   ["two lines", "secret\nsecret"],
   ["UTF-16", Buffer.from("secret", "utf16le").toString()],
   ["typographic quotes", "“secret”"],
+  ["more than 16 KiB", "x".repeat(16_385)],
 ])("a token in %s is refused before it is sent, and is read again for the next call", async (_, text) => {
   const connection = connectionWith(vi.fn(async () => "\uFEFFgood\r\n").mockResolvedValueOnce(text));
   await expect(authorizationOf(connection)).rejects.toMatchObject({
@@ -44,6 +45,21 @@ test.each([
     message: expect.not.stringContaining(text),
   });
   expect(await authorizationOf(connection)).toBe("Bearer good");
+});
+
+test.each([
+  [1_000, /^closed$/],
+  [12_000, /^closed; the token has 12000 bytes, which may be too long/],
+])("a lost call or stream names the size only of a long token: %i bytes", async (bytes, message) => {
+  const details = { applied: "maybe", endpointFailed: true } as const;
+  const fail = () => Promise.reject(new AttemptError("unavailable", "closed", details));
+  const plain = { open: async () => ({ call: fail }), stream: fail } as unknown as ReplicaConnection;
+  const connection = connectAs({ token: "x".repeat(bytes) }, () => plain)("http://replica.example", () => {});
+  const expected = { ...details, reason: "unavailable", message: expect.stringMatching(message) };
+  await expect(authorizationOf(connection)).rejects.toMatchObject(expected);
+  await expect(connection.stream("/", new Uint8Array(0), {} as StreamOptions)).rejects.toMatchObject(
+    expected,
+  );
 });
 
 test("a function for the secret that never returns is called again for the next login", async () => {

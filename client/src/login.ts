@@ -21,6 +21,10 @@ import type { Auth } from "./types.ts";
 /** A function that returns tokens is called again after this time, because Kubernetes replaces the mounted file. */
 const tokenMaxAgeMs = 60_000;
 const loginTimeoutMs = 5_000;
+/** A replica's limit for all headers of a request. */
+const headersMaxBytes = 16 * 1024;
+/** Common proxies limit a header to about this size by default. */
+const tokenUsualMaxBytes = 8_000;
 
 /** Connections whose requests identify the user. */
 export function connectAs(auth: Auth, connect: Connect): Connect {
@@ -134,6 +138,10 @@ async function logInWith(auth: Auth): Promise<LogIn> {
 /** Both transports throw for a character that a header can't have, and the error of `fetch` shows the token. */
 function checkedToken(text: string): string {
   const token = text.trim();
+  if (token.length > headersMaxBytes) {
+    const message = `the token has ${token.length} bytes, and a replica accepts ${headersMaxBytes} for all headers: use a token with fewer claims`;
+    throw new AttemptError("unauthenticated", message, { applied: "no" });
+  }
   if (/^[\t\x20-\x7e\x80-\xff]*$/.test(token)) return token;
   const message =
     "auth.token contains a line break or another character that HTTP does not allow: give one token and nothing else";
@@ -200,10 +208,12 @@ class IdentifiedConnection implements ReplicaConnection {
     try {
       if (login !== undefined) return await channel.call(path, body, withLogin(options, login));
     } catch (thrown) {
-      if (!isLoginProblem(thrown) || !this.#logins.refused(login)) throw thrown;
+      if (!isLoginProblem(thrown) || !this.#logins.refused(login)) throw withTokenSize(thrown, login);
     }
     const renewed = await this.#logIn(channel, remainderOf(options, beganMs).timeoutMs);
-    return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed));
+    return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed)).catch((thrown) => {
+      throw withTokenSize(thrown, renewed);
+    });
   }
 
   /** Waits for a login during a call. The timer keeps the process running while the socket is idle. */
@@ -224,7 +234,9 @@ class IdentifiedConnection implements ReplicaConnection {
       return { call: (path, body, given) => channel.call(path, body, { ...given, canFailOver }) };
     });
     this.#streamLogin = login;
-    return this.#connection.stream(path, body, withLogin(options, login));
+    return this.#connection.stream(path, body, withLogin(options, login)).catch((thrown) => {
+      throw withTokenSize(thrown, login);
+    });
   }
 
   streamRefused(): boolean {
@@ -249,6 +261,16 @@ function withLogin<Options extends StreamOptions | RequestOptions>(
   { authorization }: Login,
 ): Options {
   return authorization === undefined ? options : { ...options, authorization };
+}
+
+/** Replicas and proxies may drop a request with too large headers without a response, which looks like an outage. */
+function withTokenSize(thrown: unknown, login: Login | undefined): unknown {
+  if (!(thrown instanceof AttemptError) || thrown.reason !== "unavailable") return thrown;
+  const bytes = login?.authorization?.slice("Bearer ".length).length ?? 0;
+  if (bytes <= tokenUsualMaxBytes) return thrown;
+  const { reason, applied, facts, endpointFailed, cause } = thrown;
+  const message = `${thrown.message}; the token has ${bytes} bytes, which may be too long for the replica or a proxy`;
+  return new AttemptError(reason, message, { applied, facts, endpointFailed, cause });
 }
 
 /** The options for another request of a call that began at `beganMs`. */
