@@ -31,6 +31,7 @@ it("the audit log names user, keys and answer, but no values or passwords", asyn
   await client.range({ prefix: "app/" });
   await client.put("other", "hidden value").catch(failed);
   await client.get("other").catch(failed);
+  await client.hash().catch(failed);
   await new Client({ endpoints: [store.url], auth: { ...auth, password: "wrong" } })
     .get("app/a")
     .catch(failed);
@@ -41,6 +42,7 @@ it("the audit log names user, keys and answer, but no values or passwords", asyn
     "alice read ok: read app/..app0",
     "alice put permission-denied: write other",
     "alice read permission-denied: read other",
+    "alice hash permission-denied: no keys",
     "alice login unauthenticated: no keys",
   ]);
   lines.length = 0;

@@ -22,7 +22,7 @@ import {
 } from "../runtime/replica-api.ts";
 import { canFailOver, type RequestContext } from "../runtime/request-context.ts";
 import type { Audit } from "./audit.ts";
-import { GuardedReads, type Noted, refuse } from "./guarded-reads.ts";
+import { GuardedReads, judge, type Noted, refuse } from "./guarded-reads.ts";
 import { GuardedWatches } from "./guarded-watches.ts";
 import type { IdentifiedCaller, Identities } from "./identities.ts";
 
@@ -193,7 +193,12 @@ export class GuardedReplica implements ReplicaApi {
 
   async permit(action: ReadAction, { requests }: Pick<CallOptions, "requests">): Promise<void> {
     if (this.#rules?.isEnabled !== true) return;
-    refuse(this.#rules, await this.#identify(requests), action);
+    const rules = this.#rules;
+    const caller = await this.#identify(requests);
+    // Only refusals are logged. A permitted call is logged when it reads keys, and probes would fill the log.
+    judge(rules, caller, action, (_, answer) => {
+      if (answer !== "ok") this.#noted(requests, caller)?.(action, answer);
+    });
   }
 
   /**
