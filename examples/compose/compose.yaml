@@ -7,7 +7,8 @@ x-replica: &replica
   # On SIGTERM a replica hands its leadership over and writes everything to the disk.
   stop_grace_period: 30s
   healthcheck:
-    test: [CMD, node, -e, "fetch('http://127.0.0.1:4201/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    # No spaces in the script: Podman splits an argument at them.
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:4201/readyz').then(({ok})=>process.exit(ok?0:1))"]
     interval: 10s
     timeout: 5s
     # No start_interval: Docker before version 25 and Podman refuse it.

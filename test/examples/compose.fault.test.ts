@@ -107,6 +107,10 @@ describe.skipIf(announced(missingProgram("docker-compose") ?? whyNoNamespaces())
     for (const { image } of Object.values(services)) expect(image).toBe(`rstore-replica:${version}`);
   });
 
+  it("has no spaces in the arguments of a health check, which Podman would split", () => {
+    for (const name of replicas) expect(services[name]!.healthcheck!.test.join("")).not.toMatch(/\s/);
+  });
+
   it("forms a cluster of healthy replicas, and takes one back whose volume was lost", async () => {
     const running = replicas.map(start);
     await setUp();
