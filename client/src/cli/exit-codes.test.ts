@@ -27,6 +27,11 @@ it("the advice distinguishes an unknown host name from a replica that does not r
   expect(adviceFrom(proxy)).toMatch(/is a replica running there/);
 });
 
+it.each(["INVALID_PURPOSE", "INVALID_CA", "PATH_LENGTH_EXCEEDED", "UNSPECIFIED"])(
+  "the advice for a certificate that fails with %s is to replace it, and not to start a replica",
+  (code) => expect(adviceFrom(failedBy(code))).toContain("have a new certificate issued"),
+);
+
 it.each([
   "read ECONNRESET",
   "write EPIPE",

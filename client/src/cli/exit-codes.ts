@@ -85,6 +85,7 @@ const adviceByFault: Readonly<Record<ConnectionFault, string>> = {
   expired: `check that --ca-file has the current authority. If it has, ${renewalAdvice}`,
   "not-valid-yet": `check the clock of this host. If it is right, ${renewalAdvice}`,
   "other-hosts": "name the replica in --endpoints as its certificate does, or have one issued for this name.",
+  unsuitable: renewalAdvice,
 };
 
 function noReplicaAdvice(error: RstoreError): string {

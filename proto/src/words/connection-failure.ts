@@ -14,6 +14,11 @@ const faultsByCode = {
   CERT_HAS_EXPIRED: "expired",
   CERT_NOT_YET_VALID: "not-valid-yet",
   ERR_TLS_CERT_ALTNAME_INVALID: "other-hosts",
+  INVALID_PURPOSE: "unsuitable",
+  INVALID_CA: "unsuitable",
+  PATH_LENGTH_EXCEEDED: "unsuitable",
+  // Node.js has this code for all newer checks of certificates, such as those of name constraints and of weak keys.
+  UNSPECIFIED: "unsuitable",
 } as const;
 
 export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
@@ -72,7 +77,9 @@ export function connectionFailure(error: Error, own: OwnWords = {}): string {
   if (/signature digest algorithm too weak/.test(message))
     return "its certificate or an authority of it is signed with a weak hash, such as SHA-1";
   if (/unsuitable certificate purpose/.test(message))
-    return "its certificate does not permit server authentication";
+    return "its certificate does not permit server authentication, or an authority of it does not";
+  if (/subtree violation/.test(message))
+    return "its certificate has a name that the name constraints of an authority don't permit";
   if (message === notHttp2 || /alert no application protocol/.test(message))
     return own["no-http2"] ?? `${notHttp2}; is it an rstore client port?`;
   if (/alert certificate expired/.test(message))

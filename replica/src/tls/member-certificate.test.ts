@@ -91,6 +91,16 @@ it.each([
       }),
     "is not issued for both servers and clients",
   ],
+  [
+    "with a name that its authority does not permit",
+    () => {
+      const extensions = ["basicConstraints=critical,CA:true", "nameConstraints=permitted;DNS:b.example"];
+      const limited = opensslAuthority({ name: "site", issuer: root, key: site.key, extensions });
+      const own = opensslAuthority({ name: "a", issuer: limited, key: usual.key, extensions: member });
+      return { ...own, cert: own.cert + limited.cert };
+    },
+    "name constraints",
+  ],
 ])(
   "a member's certificate %s does not replace one that works, and is a problem of a replica that starts with it",
   async (_which, issue, why) => {

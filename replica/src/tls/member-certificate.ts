@@ -5,7 +5,7 @@ import { connect, createServer, type TLSSocket } from "node:tls";
 import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Certificate, CertificateFiles } from "./certificate.ts";
 import { callerFrom, hostOf } from "./port-caller.ts";
-import { reasonOf } from "./tls-acceptor.ts";
+import { codeText, reasonOf } from "./tls-acceptor.ts";
 
 /**
  * Returns why other members with the same authorities would refuse this member's certificate, as text that follows "it", such
@@ -23,7 +23,7 @@ export async function memberRefusal(
   if (error === undefined || /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(error)) return undefined;
   if (error === "INVALID_PURPOSE") return "is not issued for both servers and clients (extendedKeyUsage)";
   if (error === "UNABLE_TO_GET_ISSUER_CERT") return `can't be verified: ${caFile} lacks the root certificate`;
-  if (!isWithoutIssuer(error)) return `can't be verified by ${caFile}: ${error}`;
+  if (!isWithoutIssuer(error)) return `can't be verified by ${caFile}: ${codeText(error)}`;
   return `was not issued by an authority in ${caFile}, or ${certFile} lacks an intermediate certificate`;
 }
 

@@ -109,8 +109,14 @@ function flawText(code: string, { validFromDate, validToDate }: X509Certificate)
   if (code === "INVALID_PURPOSE") return "it is not issued for clients (extendedKeyUsage)";
   if (code === "UNABLE_TO_GET_ISSUER_CERT")
     return "the port's file of authorities lacks the root certificate";
-  if (!isWithoutIssuer(code)) return code;
+  if (!isWithoutIssuer(code)) return codeText(code);
   return "it is not from an authority that the port trusts, or comes without its intermediate certificates";
+}
+
+/** Node.js has one code for all newer checks of OpenSSL, and drops their text. */
+export function codeText(code: string): string {
+  if (code !== "UNSPECIFIED") return code;
+  return "the cause may be the name constraints of an authority, or a weak key or hash. `openssl verify -auth_level 2` names it";
 }
 
 /**
