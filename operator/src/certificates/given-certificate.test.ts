@@ -30,8 +30,18 @@ const sha1Server = issue({ name: "demo", issuer: root, extensions: ofServer, dig
 const shortRoot = issue({ name: "short", key: rsaKey(1024) });
 const oddServer = issue({ name: "demo", issuer: root, extensions: ofServer, key: rsaKey(2047) });
 const belowShortRoot = issue({ name: "demo", issuer: shortRoot, extensions: ofServer });
+const isAuthority = "basicConstraints=critical,CA:true";
+const middleWith = (extension: string): Issued =>
+  issue({ name: "middle", key: middle.key, issuer: root, extensions: [isAuthority, extension] });
+const middleFor = (domain: string): Issued => middleWith(`nameConstraints=critical,permitted;DNS:${domain}`);
+const middleOfClients = middleWith("extendedKeyUsage=clientAuth");
+const flatRoot = issue({ name: "root", key: root.key, extensions: [`${isAuthority},pathlen:0`] });
 
-function refusal(chain: readonly Issued[], trusted: readonly Issued[], days = 2): string | undefined {
+function refusal(
+  chain: readonly Issued[],
+  trusted: readonly Issued[],
+  days = 2,
+): Promise<string | undefined> {
   const pem = (all: readonly Issued[]): string => all.map(({ cert }) => cert).join("");
   const given = { cert: pem(chain), key: chain[0]!.key, ca: pem(trusted) };
   const nowMs = Date.now() + days * dayMs;
@@ -47,8 +57,10 @@ it.each([
   ["an RSA key of 2,047 bits", [oddServer], [root]],
   ["its own signature", [selfSigned], [selfSigned]],
   ["the usages of servers and clients", [withUsage("clientAuth,serverAuth")], [root]],
-])("accepts a certificate with %s", (_, chain, trusted) => {
-  expect(refusal(chain, trusted)).toBeUndefined();
+  ["a name that its authority permits", [server, middleFor("shop")], [root]],
+  ["an authority only for servers", [server, middleWith("extendedKeyUsage=serverAuth")], [root]],
+])("accepts a certificate with %s", async (_, chain, trusted) => {
+  expect(await refusal(chain, trusted)).toBeUndefined();
 });
 
 it.each([
@@ -61,13 +73,16 @@ it.each([
   ["an authority signed with SHA-1", [server, sha1Middle], [root], "CN=middle is signed with a weak hash"],
   ["a root with a short key", [belowShortRoot], [shortRoot], "CN=short has a key that is too short"],
   ["only the usage of clients", [withUsage("clientAuth")], [root], "is not for servers"],
-])("refuses a certificate with %s, as clients do", (_, chain, trusted, words) => {
-  expect(refusal(chain, trusted)).toContain(words);
+  ["a name that its authority does not permit", [server, middleFor("example")], [root], "name constraints"],
+  ["an authority only for clients", [server, middleOfClients], [root], "server authentication"],
+  ["a root that permits no intermediate authority", [server, middle], [flatRoot], "path length"],
+])("refuses a certificate with %s, as clients do", async (_, chain, trusted, words) => {
+  expect(await refusal(chain, trusted)).toContain(words);
 });
 
-it("refuses a certificate that is not valid yet, unless the clocks can differ that much", () => {
-  expect(refusal([server, middle], [root], -1)).toContain("tls.crt is not valid before");
-  expect(refusal([server, middle], [root], -0.01)).toBeUndefined();
+it("refuses a certificate that is not valid yet, unless the clocks can differ that much", async () => {
+  expect(await refusal([server, middle], [root], -1)).toContain("tls.crt is not valid before");
+  expect(await refusal([server, middle], [root], -0.01)).toBeUndefined();
 });
 
 const cutOff = root.cert.slice(0, 200);
@@ -85,8 +100,8 @@ it.each([
     "a key that is too short",
     issue({ name: "demo", issuer: root, extensions: ofServer, key: shortRoot.key }),
   ],
-])("names the fault of a file: %s", (words, change) => {
+])("names the fault of a file: %s", async (words, change) => {
   const given = { cert: server.cert + middle.cert, key: server.key, ca: root.cert, ...change };
   const demands = { host: "demo.shop", replicaHosts: [], nowMs: Date.now() };
-  expect(serverCertificateRefusal(given, demands)).toContain(words);
+  expect(await serverCertificateRefusal(given, demands)).toContain(words);
 });

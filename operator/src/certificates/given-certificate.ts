@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { filesRefusal } from "./given-files.ts";
+import { handshakeRefusal } from "./handshake-refusal.ts";
 import type { Certified } from "./next-certificate.ts";
 import { CLOCKS_DIFFER_MS, parsed, splitCertificates } from "./store-certificates.ts";
 
@@ -18,10 +19,10 @@ interface Demands {
 }
 
 /** Checks a server certificate that the user provides. Returns what is wrong with it; undefined: replicas and clients accept it. */
-export function serverCertificateRefusal(
+export async function serverCertificateRefusal(
   { cert, key, ca }: Certified,
   { host, replicaHosts, nowMs }: Demands,
-): string | undefined {
+): Promise<string | undefined> {
   const unreadable = filesRefusal({ cert, key, ca });
   if (unreadable !== undefined) return unreadable;
   const own = new X509Certificate(cert);
@@ -45,7 +46,10 @@ export function serverCertificateRefusal(
   if (trusted.length === 0) {
     return "ca.crt has only a TRUSTED CERTIFICATE, which many clients can't read: convert it with `openssl x509 -in ca.crt`";
   }
-  return chainRefusal(own, { sent: parseCertificates(cert), trusted }, nowMs);
+  return (
+    chainRefusal(own, { sent: parseCertificates(cert), trusted }, nowMs) ??
+    handshakeRefusal({ cert, key, ca })
+  );
 }
 
 function validityRefusal(certificate: X509Certificate, nowMs: number): string | undefined {

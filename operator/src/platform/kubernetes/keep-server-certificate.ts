@@ -53,7 +53,7 @@ async function givenAuthority(parts: KeepParts, name: string): Promise<string | 
       { length: store.spec.replicas },
       (_, slot) => new URL(memberUrls(store, slot).clientUrl).hostname,
     );
-    const refusal = serverCertificateRefusal(given, { host, replicaHosts, nowMs });
+    const refusal = await serverCertificateRefusal(given, { host, replicaHosts, nowMs });
     if (refusal !== undefined) throw new ServerCertificateError(`in the Secret ${name}, ${refusal}`);
     // A file that was exported from PKCS #12 can contain the private key, which must not reach a ConfigMap.
     return `${certificatesIn(Buffer.from(given.ca)).join("\n")}\n`;
