@@ -1,7 +1,8 @@
-import { compareBytes, NO_BYTES } from "../mvcc/bytes.ts";
+import { NO_BYTES } from "../mvcc/bytes.ts";
 import { STEP_MAX_VISITS } from "../mvcc/limits.ts";
 import type { KeyRange, KeyValue } from "../mvcc/types.ts";
-import type { RangeOperation, RangeResult, SortTarget } from "./operation.ts";
+import { firstRowsOf } from "./first-rows.ts";
+import type { RangeOperation, RangeResult } from "./operation.ts";
 import type { TxnDraft } from "./txn-draft.ts";
 import type { TxnMeter } from "./txn-meter.ts";
 
@@ -13,9 +14,7 @@ export function readTxnRange(draft: TxnDraft, range: RangeOperation, meter: TxnM
   const load = (row: KeyValue): KeyValue => withValue(draft, row, range.revision, meter);
   const needsValues = range.sort.by === "value";
   const matching = rows.filter((row) => isWithin(range, row));
-  const sorted = sortRows(needsValues ? matching.map(load) : matching, range.sort);
-  const more = range.limit > 0 && sorted.length > range.limit;
-  const chosen = more ? sorted.slice(0, range.limit) : sorted;
+  const { chosen, more } = firstRowsOf(needsValues ? matching.map(load) : matching, range);
   if (range.keysOnly) {
     for (const { key } of chosen) meter.return(key.length);
     const keyValues = needsValues ? chosen.map((row) => ({ ...row, value: NO_BYTES })) : chosen;
@@ -75,29 +74,6 @@ export function isWithin(range: RangeOperation, { modRevision, createRevision }:
     createRevision >= minCreateRevision &&
     (maxCreateRevision === 0n || createRevision <= maxCreateRevision)
   );
-}
-
-/** The rows must be in the order of their keys. */
-export function sortRows(
-  rows: readonly KeyValue[],
-  { by, descending }: RangeOperation["sort"],
-): readonly KeyValue[] {
-  if (by === "key") return descending ? [...rows].reverse() : rows;
-  const direction = descending ? -1 : 1;
-  return [...rows].sort((a, b) => direction * compareRows(a, b, by));
-}
-
-function compareRows(a: KeyValue, b: KeyValue, by: Exclude<SortTarget, "key">): number {
-  switch (by) {
-    case "value":
-      return compareBytes(a.value, b.value);
-    case "version":
-      return Number(a.version - b.version);
-    case "create":
-      return Number(a.createRevision - b.createRevision);
-    case "mod":
-      return Number(a.modRevision - b.modRevision);
-  }
 }
 
 export function isFiltered(range: RangeOperation): boolean {

@@ -134,7 +134,7 @@ function isRelated({ relation }: Compare, order: number): boolean {
 interface Checked extends Pick<TxnParts, "leases"> {
   /** The state after the previous steps. */
   readonly draft: TxnDraft;
-  /** The results of reads at earlier revisions, which no change affects. */
+  /** The results of the ranges that need no second read. */
   readonly reads: Map<PlannedStep, RangeResult>;
 }
 
@@ -175,7 +175,10 @@ function checkDelete(draft: TxnDraft, operation: DeleteOperation, meter: TxnMete
   }
 }
 
-/** A range of the newest state is read twice, because its result must be known to fit before anything is changed. */
+/**
+ * The result of a range must be known to fit before anything is changed. The range is read again if it returns a key that
+ * the transaction puts: the draft's row of that key has the bytes of the command, and a value even with `keysOnly`.
+ */
 function checkRange({ draft, reads }: Checked, range: RangeOperation, meter: TxnMeter): void {
   const { store } = draft;
   const { revision } = range;
@@ -185,7 +188,7 @@ function checkRange({ draft, reads }: Checked, range: RangeOperation, meter: Txn
     meter.refuse({ reason: "compacted", compactedRevision: store.compactedRevision });
   } else {
     const result = readTxnRange(draft, range, meter);
-    if (revision !== undefined) reads.set(range, result);
+    if (result.keyValues.every((row) => row.modRevision <= store.revision)) reads.set(range, result);
   }
 }
 

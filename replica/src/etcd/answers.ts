@@ -74,6 +74,11 @@ export class Answer {
     this.#take(bytes + ITEM_OVERHEAD_BYTES);
   }
 
+  /** Stops counting an item that was taken. */
+  release(bytes: number): void {
+    this.#take(-bytes - ITEM_OVERHEAD_BYTES);
+  }
+
   /** Whether the read has kept the event loop for a whole slice of time. */
   get isTurnDue(): boolean {
     return performance.now() - this.#turnMs >= limits.readTurnMaxMs;

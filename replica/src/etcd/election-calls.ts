@@ -68,7 +68,7 @@ export class ElectionCalls {
     const request = oldestOf(name);
     const candidates = keyRangeFrom(request.key, request.rangeEnd);
     for (;;) {
-      const { kvs, header } = await this.#kv.range(request, context.callOptions());
+      const { kvs, header } = await this.#turns.readQueue(request, context);
       const [kv] = kvs;
       if (kv !== undefined) yield { $typeName: "v3electionpb.LeaderResponse", header: header!, kv };
       const watched = kv === undefined ? candidates : { start: kv.key, end: undefined };

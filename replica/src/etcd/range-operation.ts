@@ -3,8 +3,8 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "@rstore/proto/etcd/rpc";
+import { firstRowsOf } from "../apply/first-rows.ts";
 import type { RangeOperation, RangeResult, SortTarget as SortBy } from "../apply/operation.ts";
-import { sortRows } from "../apply/txn-range.ts";
 import { revisionFromWire } from "./convert.ts";
 import { keyRangeFrom } from "./key-range.ts";
 
@@ -83,9 +83,8 @@ function isSortedAfterLimit(request: RangeRequest): boolean {
 
 export function sortAfterLimit(request: RangeRequest, result: RangeResult): RangeResult {
   if (request.sortTarget === SortTarget.KEY || !isSortedAfterLimit(request)) return result;
-  const sorted = sortRows(result.keyValues, { by: sortTargets[request.sortTarget], descending: false });
-  const hasMore = request.limit > 0n && sorted.length > request.limit;
-  const chosen = hasMore ? sorted.slice(0, Number(request.limit)) : sorted;
+  const sort = { by: sortTargets[request.sortTarget], descending: false };
+  const { chosen, more } = firstRowsOf(result.keyValues, { sort, limit: Number(request.limit) });
   const keyValues = request.keysOnly ? chosen.map((row) => ({ ...row, value: NO_BYTES })) : chosen;
-  return { ...result, keyValues, more: hasMore || result.more };
+  return { ...result, keyValues, more: more || result.more };
 }

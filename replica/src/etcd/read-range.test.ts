@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
+import type { RangeOperation } from "../apply/operation.ts";
 import { GuardedReads } from "../guard/guarded-reads.ts";
-import { bytesFromText, compareBytes, keyAfter } from "../mvcc/bytes.ts";
+import { bytesFromText, compareBytes, keyAfter, textFromBytes } from "../mvcc/bytes.ts";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { RangeQuery, RangeStep } from "../mvcc/types.ts";
@@ -11,6 +12,8 @@ import { type RangeReader, readRange } from "./read-range.ts";
 
 const KEYS = 400;
 const PAGE = 10;
+/** Enough for a few pages, but not for all keys. */
+const MEMORY_BYTES = 10_000;
 const MEMBERS = 3;
 const NO_BYTES = new Uint8Array(0);
 
@@ -23,17 +26,23 @@ function filledStore(): Store {
   return store;
 }
 
-function readPage(state: StateReads, counts: RangeCounts, start: Uint8Array, revision: bigint) {
+function readPage(
+  state: StateReads,
+  counts: RangeCounts,
+  start: Uint8Array,
+  revision: bigint,
+  options: Partial<Pick<RangeOperation, "sort" | "minModRevision">> = {},
+) {
   const queues = {
     takeRangePlace: () => expect.unreachable("short pages need no place"),
     openScan: () => async () => {},
   };
-  return new Answers(1_000_000).read(queues, { deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
+  return new Answers(MEMORY_BYTES).read(queues, { deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
     const reader: RangeReader = { state, counts, answer };
     const sort = { by: "key", descending: false } as const;
     const select = { minModRevision: 0n, maxModRevision: 0n, minCreateRevision: 0n, maxCreateRevision: 0n };
     const range = { start, end: NO_BYTES, limit: PAGE, keysOnly: true, countOnly: false, sort, ...select };
-    return readRange(reader, { type: "range", revision, ...range });
+    return readRange(reader, { type: "range", revision, ...range, ...options });
   });
 }
 
@@ -80,3 +89,27 @@ it("needs no right to the keys of a wider range that another user has read", asy
   expect(await pageOf("root", NO_BYTES)).toMatchObject({ count: KEYS });
   expect(await pageOf("ann", bytesFromText("k0100"))).toMatchObject({ count: KEYS - 100 });
 });
+
+it.each([
+  { by: "create", descending: false, first: 0, step: 1 },
+  { by: "mod", descending: true, first: KEYS - 1, step: -1 },
+  { by: "key", descending: true, first: KEYS - 1, step: -1 },
+  // All values are equal, so the keys keep their order.
+  { by: "value", descending: true, first: 0, step: 1 },
+] as const)(
+  "a filtered page in the order of $by needs no memory for the other keys",
+  async ({ first, step, ...sort }) => {
+    const store = filledStore();
+    const options = { sort, minModRevision: 1n };
+    const page = await readPage(
+      store as unknown as StateReads,
+      new RangeCounts(),
+      NO_BYTES,
+      store.revision,
+      options,
+    );
+    expect(page).toMatchObject({ count: KEYS, more: true });
+    const numbers = page.keyValues.map(({ key }) => Number(textFromBytes(key).slice(1)));
+    expect(numbers).toEqual(Array.from({ length: PAGE }, (_, at) => first + at * step));
+  },
+);

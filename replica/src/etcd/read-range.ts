@@ -1,5 +1,6 @@
+import { FirstRows } from "../apply/first-rows.ts";
 import type { RangeOperation, RangeResult } from "../apply/operation.ts";
-import { isFiltered, isWithin, sortRows } from "../apply/txn-range.ts";
+import { isFiltered, isWithin } from "../apply/txn-range.ts";
 import { compareBytes, keyAfter } from "../mvcc/bytes.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import type { StateReads } from "../runtime/replica-api.ts";
@@ -8,6 +9,8 @@ import type { RangeCounts } from "./range-counts.ts";
 
 /** The number of keys in one turn of the event loop. */
 const STEP_MAX_KEYS = 256;
+/** The same if few of them are kept. With short steps, the reads of a lock's many callers would all begin, and few end in time. */
+const SEARCH_STEP_MAX_KEYS = 2048;
 const STEP_MAX_BYTES = 1024 * 1024;
 
 export interface RangeReader {
@@ -67,7 +70,8 @@ class Reading {
     const most = limit === 0 ? Number.POSITIVE_INFINITY : limit;
     let left: KeyRange | undefined = { start, end };
     while (left !== undefined && keyValues.length < most) {
-      const step = this.#step(left, { keysOnly, maxKeys: most - keyValues.length, reverse: sort.descending });
+      const maxKeys = Math.min(most - keyValues.length, STEP_MAX_KEYS);
+      const step = this.#step(left, { keysOnly, maxKeys, reverse: sort.descending });
       for (const keyValue of step.keyValues) {
         this.#take(keyValue);
         keyValues.push(keyValue);
@@ -90,23 +94,23 @@ class Reading {
   async sorted(): Promise<RangeResult> {
     const { start, end, limit, keysOnly, sort } = this.#range;
     const needsValues = sort.by === "value";
-    const rows: KeyValue[] = [];
+    const { answer } = this.#reader;
+    const maxKeys = limit > 0 && 2 * limit <= STEP_MAX_KEYS ? SEARCH_STEP_MAX_KEYS : STEP_MAX_KEYS;
+    const rows = new FirstRows(this.#range);
     let count = 0;
     let left: KeyRange | undefined = { start, end };
     while (left !== undefined) {
-      const step = this.#step(left, { keysOnly: !needsValues, maxKeys: STEP_MAX_KEYS, reverse: false });
+      const step = this.#step(left, { keysOnly: !needsValues, maxKeys, reverse: false });
       count += step.count;
       for (const row of step.keyValues) {
-        if (!isWithin(this.#range, row)) continue;
+        if (!isWithin(this.#range, row) || !rows.add(row)) continue;
         this.#take(row);
-        rows.push(row);
+        for (const { key, value } of rows.trim()) answer.release(key.length + value.length);
       }
       left = step.next;
-      if (left !== undefined) await this.#reader.answer.turn();
+      if (left !== undefined) await answer.turn();
     }
-    const sorted = sortRows(rows, sort);
-    const more = limit > 0 && sorted.length > limit;
-    const chosen = more ? sorted.slice(0, limit) : sorted;
+    const { chosen, more } = rows.finish();
     if (keysOnly === !needsValues) return { type: "range", keyValues: chosen, count, more };
     const keyValues = keysOnly
       ? chosen.map((row) => ({ ...row, value: NO_BYTES }))
@@ -156,7 +160,6 @@ class Reading {
     return this.#reader.state.rangeStep({
       ...left,
       ...options,
-      maxKeys: Math.min(options.maxKeys, STEP_MAX_KEYS),
       revision: this.#range.revision,
       countOnly: false,
       maxBytes: STEP_MAX_BYTES,

@@ -64,6 +64,24 @@ it("a campaign that fails after it has put its key leaves the queue", async () =
   expect(await queueOf("failed")).toEqual([]);
 });
 
+it("candidates and observers read the queue again, with more time, if the read times out", async () => {
+  const name = bytes("crowded");
+  const range = vi.spyOn(KvCalls.prototype, "range");
+  onTestFinished(() => range.mockRestore());
+  const ending = new AbortController();
+  onTestFinished(() => ending.abort());
+  const late = new ReplicaError("deadline-exceeded", "the read waited for other reads");
+
+  range.mockRejectedValueOnce(late);
+  const { leader } = await etcd.election.campaign({ name });
+  const [firstMs, secondMs] = range.mock.calls.map(([, call]) => call.deadlineMs);
+  expect(secondMs! - firstMs!).toBeGreaterThan(30_000);
+
+  range.mockRejectedValueOnce(late);
+  const observed = etcd.election.observe({ name }, { signal: ending.signal })[Symbol.asyncIterator]();
+  expect((await observed.next()).value.kv.createRevision).toBe(leader!.rev);
+});
+
 it("a call that gets a lock takes its key back from a call that arrived late", async () => {
   const holder = await etcd.lock.lock({ name: bytes("late") });
   const lease = await grant();

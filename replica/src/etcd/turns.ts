@@ -6,6 +6,7 @@ import {
   Compare_CompareTarget as CompareTarget,
   type RangeRequest,
   RangeRequestSchema,
+  type RangeResponse,
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
   type TxnRequest,
@@ -71,7 +72,7 @@ export class Turns {
     let mayWithdraw = claim.revision === claim.modRevision;
     try {
       for (;;) {
-        const { kvs, header } = await this.#kv.range(newestBefore(claim), callOptions());
+        const { kvs, header } = await this.readQueue(newestBefore(claim), context);
         if (kvs[0] === undefined) break;
         mayWithdraw = true;
         await this.#waitForDeletion(kvs[0].key, header!.revision + 1n, context);
@@ -82,6 +83,25 @@ export class Turns {
       throw thrown;
     }
     return claim;
+  }
+
+  /**
+   * Every caller reads the whole queue, so the reads of many callers take longer than one step may. A read that times out at
+   * a member with a leader is repeated once, with the longest timeout of a request.
+   */
+  async readQueue(request: RangeRequest, { callOptions, signal }: LongContext): Promise<RangeResponse> {
+    const { api, limits } = this.#parts;
+    try {
+      return await this.#kv.range(request, callOptions());
+    } catch (thrown) {
+      const isLate = thrown instanceof ReplicaError && thrown.reason === "deadline-exceeded";
+      if (!isLate || api.answerState().leaderId === 0n) throw thrown;
+      signal.throwIfAborted();
+      return this.#kv.range(request, {
+        ...callOptions(),
+        deadlineMs: performance.now() + limits.maxTimeoutMs,
+      });
+    }
   }
 
   async #grant(call: CallOptions): Promise<bigint> {
