@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { WriteOperation } from "../apply/operation.ts";
+import { limits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
 import { type Role, SlowCluster } from "./write-overload-harness.ts";
 
@@ -23,6 +24,7 @@ describe.each<[readonly Role[]]>([[["leader"]], [["follower"]], [ROLES]])(
       async (count, bytes) => {
         const cluster = new SlowCluster(SLOW);
         const bulk = roles.map((role) => cluster.callers(count, role, putOf(bytes)));
+        await cluster.run(limits.passingAfterMs);
         const others = ROLES.flatMap((role) =>
           [renewal, putOf(100)].map((write) => cluster.callers(1, role, write)),
         );

@@ -50,13 +50,14 @@ export class WriteWindow {
     const { queue, targetBytes } = this.#parts;
     if (queue.waiting === 0) return undefined;
     const hasRoom = this.#hasRoom(nowMs);
-    const mayPass = (!hasRoom || queue.hasBacklog) && this.#isSlow(nowMs);
+    const isSlow = this.#isSlow(nowMs);
+    const mayPass = isSlow && (!hasRoom || queue.hasBacklog);
     const passing = mayPass ? this.#nextPassing() : undefined;
     if (passing !== undefined || !hasRoom) return passing;
     const batch = queue.next("main", targetBytes, this.#minDeadlineMs(nowMs));
-    // The leader queues a forwarded batch as one write, so a renewal in it would wait like the large writes.
-    const hidesRenewal = hasLane(batch, "lease") && hasLane(batch, "main");
-    return hidesRenewal ? (this.#nextPassing() ?? batch) : batch;
+    // The leader queues a forwarded batch as one write, so all of it would wait like its large writes.
+    const isMixed = hasLane(batch, "main") && (isSlow || hasLane(batch, "lease"));
+    return isMixed ? (this.#nextPassing() ?? batch) : batch;
   }
 
   #nextPassing(): WriteBatch | undefined {
