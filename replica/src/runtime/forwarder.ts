@@ -135,6 +135,7 @@ export class Forwarder {
     for (const batch of this.#sent) {
       const isFormer = batch.answerByMs <= nowMs;
       for (const write of batch.writes) {
+        if (!write.settled && write.deadlineMs <= nowMs) this.#parts.queue.missedDeadline(nowMs);
         if (isFormer) this.#failedIn(batch, write, replacedError());
         else if (write.deadlineMs <= nowMs) this.#failedIn(batch, write, lateError());
         else if (isCutOff && canBeResent(write)) this.#failedIn(batch, write, cutOffError());

@@ -199,9 +199,10 @@ export class Proposals {
     for (const proposed of this.#proposed.values()) {
       for (const write of proposed.flatMap(({ writes }) => writes)) {
         if (write.settled) continue;
-        if (write.deadlineMs <= nowMs)
+        if (write.deadlineMs <= nowMs) {
+          this.#queue.missedDeadline(nowMs);
           this.#queue.failed(write, unknownOutcomeError("the deadline passed before it was committed"));
-        else if (isCutOff && canBeResent(write)) this.#queue.failed(write, cutOffError());
+        } else if (isCutOff && canBeResent(write)) this.#queue.failed(write, cutOffError());
       }
     }
   }

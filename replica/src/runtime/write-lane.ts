@@ -7,15 +7,15 @@ export const PASSING_LANES = ["lease", "small"] as const;
 export type WriteLane = (typeof PASSING_LANES)[number] | "main";
 
 /**
- * An expiry shares the lane of renewals, so that it can't pass a renewal that arrived in time. A call with several small
- * writes is small too, because a follower forwards the writes of many callers in one call.
+ * A follower forwards the writes of many callers in one call. If one of them is a renewal, the call shares the lane of
+ * expiries, so that no expiry passes it. A call with several small writes is small too.
  */
 export function laneOf(
   operations: readonly WriteOperation[],
   sizeBytes: number,
   limits: Pick<RuntimeLimits, "smallWriteMaxBytes" | "passingTargetBytes">,
 ): WriteLane {
-  if (operations.every(({ type }) => type === "lease-renew" || type === "expire")) return "lease";
+  if (operations.some(({ type }) => type === "lease-renew" || type === "expire")) return "lease";
   const smallBytes = Math.min(operations.length * limits.smallWriteMaxBytes, limits.passingTargetBytes);
   return sizeBytes <= smallBytes ? "small" : "main";
 }

@@ -44,9 +44,9 @@ describe.each<[readonly Role[]]>([[["leader"]], [["follower"]], [ROLES]])(
 
 test.each(ROLES)("a backlog at the %s that can finish in time fails no write", async (role) => {
   const cluster = new SlowCluster(SLOW);
-  const bulk = cluster.callers(20, role, putOf(1_000_000));
+  const bulk = cluster.callers(23, role, putOf(1_000_000));
   await cluster.run(RUN_MS);
-  expect(bulk.slowestMs).toBeGreaterThan(3500);
+  expect(bulk.slowestMs).toBeGreaterThan(4500);
   expect(bulk.failed).toBe(0);
 });
 
@@ -64,6 +64,14 @@ test("renewals succeed while the queues are full", async () => {
   const renewals = ROLES.map((role) => cluster.callers(1, role, renewal));
   await cluster.run(8000);
   expect(renewals.map(({ failed }) => failed)).toEqual([0, 0]);
+});
+
+test("the window grows although each flush takes a second", async () => {
+  const cluster = new SlowCluster({ bytesPerMs: 100_000, delayMs: 1000 });
+  const bulk = cluster.callers(30, "leader", putOf(1_000_000));
+  await cluster.run(10_000);
+  expect(bulk.failed).toBe(0);
+  expect(bulk.answered).toBeGreaterThan(150);
 });
 
 test("a fast link with a long delay is filled", async () => {

@@ -60,6 +60,8 @@ export class WriteQueue {
   #waiting: QueuedWrite[] = [];
   #waitingBytes = 0;
   #unanswered = 0;
+  /** Lanes in which the last search found no write, and that got none since. */
+  readonly #emptyLanes = new Set<WriteLane>();
   /** Set while writes expire in a backlog. */
   #overloadEndMs: number | undefined;
   #closed: ReplicaError | undefined;
@@ -75,6 +77,20 @@ export class WriteQueue {
   /** Whether more waits than fits into one entry. */
   get hasBacklog(): boolean {
     return this.#waitingBytes > this.#limits.entryTargetBytes;
+  }
+
+  get isOverloaded(): boolean {
+    return this.#overloadEndMs !== undefined;
+  }
+
+  /** Saves a search of the whole queue in each turn. */
+  mayHave(lane: WriteLane): boolean {
+    return !this.#emptyLanes.has(lane);
+  }
+
+  /** A write has reached its deadline, here or in progress. */
+  missedDeadline(nowMs: number): void {
+    if (this.hasBacklog) this.#overloadEndMs = nowMs + this.#limits.overloadLastsMs;
   }
 
   get lastDeadlineMs(): number | undefined {
@@ -135,6 +151,7 @@ export class WriteQueue {
       const before = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= write.deadlineMs);
       this.#waiting.splice(before + 1, 0, write);
     } else this.#waiting.push(write);
+    this.#emptyLanes.delete(write.lane);
     this.#waitingBytes += write.sizeBytes;
   }
 
@@ -170,6 +187,7 @@ export class WriteQueue {
       keys += write.maxKeys;
       previousValues += write.maxPreviousValues;
     }
+    if (writes.length === 0 && lane !== "main") this.#emptyLanes.add(lane);
     return { lane, writes, sizeBytes: bytes, visited, passed };
   }
 
@@ -221,7 +239,7 @@ export class WriteQueue {
     for (const write of this.#waiting) {
       const isDue = write.deadlineMs <= nowMs || (isCutOff && canFailOver(write.requests));
       if (!isDue) continue;
-      if (this.hasBacklog) this.#overloadEndMs = nowMs + this.#limits.overloadLastsMs;
+      this.missedDeadline(nowMs);
       this.#fail(write, write.refusal ?? error());
     }
     this.#dropSettled();

@@ -90,6 +90,15 @@ test("a renewal does not share a batch with a large write", () => {
   expect(lanesOf(window.next(0)!.writes)).toEqual(["lease"]);
 });
 
+test("an expiry does not pass a renewal that was forwarded with other writes", () => {
+  const { queue, add, send } = narrowWindow();
+  add([large, large]);
+  send(0);
+  void queue.add([small, renewal], { deadlineMs: 1000 });
+  add([expiry]);
+  expect(send(SLOW_MS).flatMap(({ operations }) => operations)).toEqual([small, renewal, expiry]);
+});
+
 test("a full queue has a limited reserve for renewals only", () => {
   const { queue, add } = narrowWindow({ proposalQueueMaxBytes: 0, passingMaxBytes: 100 });
   add([small]);

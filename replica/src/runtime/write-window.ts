@@ -8,7 +8,10 @@ const DURATION_MARGIN = 1.5;
 /** But at most this share of the time that the last write in the queue has left, so that some write always qualifies. */
 const NEEDED_MAX_SHARE = 3 / 4;
 
-/** The completed bytes of `writeWindowMs` are counted in this many parts. */
+/** The window can grow only if its period is longer than the time that a single batch takes. */
+const PERIOD_MIN_TRIPS = 3;
+
+/** The completed bytes of a period are counted in this many parts. */
 const PERIOD_PARTS = 10;
 
 interface WindowParts {
@@ -24,6 +27,8 @@ export interface WindowPlace {
   readonly lane: WriteLane;
   readonly sizeBytes: number;
   readonly sinceMs: number;
+  /** Whether no batch of the main lane was in progress before it. */
+  readonly isFirst: boolean;
 }
 
 /**
@@ -40,6 +45,8 @@ export class WriteWindow {
   /** The completed bytes of the main lane, oldest first. */
   readonly #completed: { readonly sinceMs: number; bytes: number }[] = [];
   #lastDurationMs = 0;
+  /** The duration of a batch that waits for no other. */
+  #unloadedMs = 0;
 
   constructor(parts: WindowParts) {
     this.#parts = parts;
@@ -55,7 +62,7 @@ export class WriteWindow {
     const passing = mayPass ? this.#nextPassing() : undefined;
     if (passing !== undefined || !hasRoom) return passing;
     const batch = queue.next("main", targetBytes, this.#minDeadlineMs(nowMs));
-    // The leader queues a forwarded batch as one write, so all of it would wait like its large writes.
+    // The leader queues a forwarded batch as one write, in one lane.
     const isMixed = hasLane(batch, "main") && (isSlow || hasLane(batch, "lease"));
     return isMixed ? (this.#nextPassing() ?? batch) : batch;
   }
@@ -65,6 +72,7 @@ export class WriteWindow {
     for (const lane of PASSING_LANES) {
       const { places, bytes } = this.#lanes[lane];
       if (places.size >= limits.passingBatchesMax || bytes >= limits.passingMaxBytes) continue;
+      if (!queue.mayHave(lane)) continue;
       const batch = queue.next(lane, limits.passingTargetBytes);
       if (batch.writes.length > 0) return batch;
     }
@@ -72,7 +80,7 @@ export class WriteWindow {
   }
 
   enter({ lane, sizeBytes }: WriteBatch, nowMs: number): WindowPlace {
-    const place = { lane, sizeBytes, sinceMs: nowMs };
+    const place = { lane, sizeBytes, sinceMs: nowMs, isFirst: this.#lanes.main.places.size === 0 };
     this.#lanes[lane].places.add(place);
     this.#lanes[lane].bytes += sizeBytes;
     return place;
@@ -86,11 +94,12 @@ export class WriteWindow {
   }
 
   /** Counts a batch that was applied. */
-  completed({ lane, sizeBytes, sinceMs }: WindowPlace, nowMs: number): void {
+  completed({ lane, sizeBytes, sinceMs, isFirst }: WindowPlace, nowMs: number): void {
     if (lane !== "main") return;
     this.#lastDurationMs = nowMs - sinceMs;
+    if (isFirst || this.#lastDurationMs < this.#unloadedMs) this.#unloadedMs = this.#lastDurationMs;
     const last = this.#completed.at(-1);
-    if (last !== undefined && nowMs - last.sinceMs < this.#parts.limits.writeWindowMs / PERIOD_PARTS) {
+    if (last !== undefined && nowMs - last.sinceMs < this.#periodMs() / PERIOD_PARTS) {
       last.bytes += sizeBytes;
       return;
     }
@@ -98,12 +107,16 @@ export class WriteWindow {
     if (this.#completed.length > PERIOD_PARTS) this.#completed.shift();
   }
 
+  #periodMs(): number {
+    return Math.max(this.#parts.limits.writeWindowMs, PERIOD_MIN_TRIPS * this.#unloadedMs);
+  }
+
   #hasRoom(nowMs: number): boolean {
     const { limits, batchesMax } = this.#parts;
     const { places, bytes } = this.#lanes.main;
     if (places.size >= batchesMax || bytes >= limits.unappliedMaxBytes) return false;
     if (bytes < limits.writeWindowMinBytes) return true;
-    const recent = this.#completed.filter(({ sinceMs }) => nowMs - sinceMs < limits.writeWindowMs);
+    const recent = this.#completed.filter(({ sinceMs }) => nowMs - sinceMs < this.#periodMs());
     return bytes < recent.reduce((sum, part) => sum + part.bytes, 0);
   }
 
@@ -118,9 +131,9 @@ export class WriteWindow {
    * so in the order of arrival none would be answered in time.
    */
   #minDeadlineMs(nowMs: number): number | undefined {
-    const { hasBacklog, lastDeadlineMs = nowMs } = this.#parts.queue;
+    const { hasBacklog, isOverloaded, lastDeadlineMs = nowMs } = this.#parts.queue;
     const lastLeftMs = lastDeadlineMs - nowMs;
-    if (!hasBacklog || lastLeftMs <= 0) return undefined;
+    if (!hasBacklog || !isOverloaded || lastLeftMs <= 0) return undefined;
     return nowMs + Math.min(this.#lastDurationMs * DURATION_MARGIN, lastLeftMs * NEEDED_MAX_SHARE);
   }
 }
