@@ -172,21 +172,34 @@ describe("the reserve", () => {
     expect(await disk.check()).toMatchObject({ state: "ok", hasReserve: true });
   });
 
-  it.each([
-    ["the disk was enlarged", 60, reserveMaxBytes],
-    ["the setting became 0", 40, 0],
-  ])("is reported and released after %s (B11)", async (_, totalMebibytes, maxBytes) => {
+  it("is reported and released after the disk was enlarged (B11)", async () => {
     totalBytes = 40 * mebibyte;
     freeBytes = 30 * mebibyte;
     await watch().check();
-    totalBytes = totalMebibytes * mebibyte;
+    totalBytes = 60 * mebibyte;
     // A larger reserve does not fit.
     freeBytes = 5 * mebibyte;
-    const disk = watch(maxBytes);
+    const disk = watch();
     expect.soft(await disk.check()).toMatchObject({ hasReserve: true });
     freeBytes = 0;
     expect(await disk.check()).toMatchObject({ hasReserve: false });
     expect(existsSync(reserveFile())).toBe(false);
+  });
+
+  it.each([
+    ["shrinks to a lower setting", 1, 17, 1],
+    ["keeps its size if a smaller one could not be written", 1, 10, 4],
+    ["is deleted with a setting of 0", 0, 100, 0],
+    ["is deleted with a setting of 0 on a full disk (B11)", 0, 0, 0],
+  ])("%s", async (_, maxMebibytes, freeMebibytes, heldMebibytes) => {
+    const heldBytes = () => statSync(reserveFile(), { throwIfNoEntry: false })?.size ?? 0;
+    await watch().check();
+    freeBytes = freeMebibytes * mebibyte;
+    const disk = watch(maxMebibytes * mebibyte);
+    await disk.check();
+    freeBytes += reserveMaxBytes - heldBytes();
+    expect(await disk.check()).toMatchObject({ hasReserve: heldMebibytes > 0 });
+    expect(heldBytes()).toBe(heldMebibytes * mebibyte);
   });
 
   it("grows with the disk", async () => {

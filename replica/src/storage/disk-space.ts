@@ -117,7 +117,7 @@ export class DiskSpace {
   }
 
   async #check(): Promise<DiskReport> {
-    const { directory, faults, reserveFile, usage, quotaBytes } = this.#options;
+    const { directory, faults, reserveFile, reserveMaxBytes, usage, quotaBytes } = this.#options;
     const { files } = this.#machine;
     const space = await measureSpace(files, directory, faults).catch(unlessDeleted);
     if (space === undefined) return this.#report;
@@ -134,8 +134,9 @@ export class DiskSpace {
     const byDisk = nextState(this.#byDisk, room, limits);
     this.#byDisk = byDisk;
     const byQuota = usedBytes >= quotaBytes ? "low" : "ok";
-    // With a setting of 0, a disk without free space is only `low`.
-    if (hasReserve && (byDisk === "full" || (byDisk === "low" && reserveBytes === 0))) {
+    // A later check writes the smaller file. The share of the disk does not count here, because it varies on ZFS.
+    const shrinks = heldBytes > reserveMaxBytes && freeBytes + heldBytes > reserveBytes + lowBytes;
+    if (hasReserve && (byDisk === "full" || reserveBytes === 0 || shrinks)) {
       await releaseReserve(files, reserveFile).catch(unlessDenied);
       hasReserve = false;
     }
