@@ -20,13 +20,16 @@ import { promisify } from "node:util";
 import { create } from "@bufbuild/protobuf";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
+import { isCollected } from "@rstore/proto/testing/is-collected";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { replica } from "../../testing/client-harness.ts";
 import { wireError } from "../../testing/fake-replica.ts";
+import { Follower } from "./follow.ts";
 import { BackupWriter } from "./format/backup-writer.ts";
 import { planRestore } from "./plan-restore.ts";
 import { entryFromName } from "./targets/backup-name.ts";
+import { FolderTarget } from "./targets/folder-target.ts";
 
 async function* readBackup({ afterRevision }: ReadBackupRequest) {
   const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 50n, timeMs: BigInt(Date.now()) };
@@ -55,6 +58,24 @@ describe("the jobs in the crontab of the guide", () => {
     const script = ['rstore() { echo "$2" >&2; [ "$2" != create ]; }', ...jobs, "true"].join("\n");
     expect((await promisify(execFile)("sh", ["-c", script])).stderr).toContain("delete");
   });
+});
+
+test("--follow does not keep the listings of its start in memory", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-listings-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const argv = ["--endpoints", (await replica({ readBackup })).url, "backup", "create", folder];
+  await runCli(argv);
+  await runCli(argv);
+  using list = vi.spyOn(FolderTarget.prototype, "list");
+  let collected: readonly boolean[] = [];
+  using _run = vi.spyOn(Follower.prototype, "run").mockImplementation(async () => {
+    const oldest = list.mock.settledResults.map(({ value }) => new WeakRef(value[0]));
+    list.mockClear();
+    collected = await Promise.all(oldest.map(isCollected));
+    throw new Error("end of the test");
+  });
+  await runCli([...argv, "--follow"]);
+  expect(collected).toEqual([true, true]);
 });
 
 test("after a change of the encryption key, the next backup is a full copy", async () => {

@@ -159,6 +159,20 @@ async function followFrom(
   options: FollowOptions,
   { clusterId, endpoints }: ClusterChoice,
 ): Promise<void> {
+  const { last, fullMs } = await startingPoint(target, options, clusterId);
+  const { Follower } = await import("./follow.ts");
+  await context.withClient((client) => new Follower(client, target, options).run(last, fullMs), {
+    endpoints,
+    discover: true,
+  });
+}
+
+/** The listing may have hundreds of thousands of entries. In the caller it would stay in memory until the process ends. */
+async function startingPoint(
+  target: BackupTarget,
+  options: FollowOptions,
+  clusterId: string | undefined,
+): Promise<{ readonly last: BackupEntry | undefined; readonly fullMs: number }> {
   const all = await listed(target);
   options.state.listed(all);
   const entries = all.filter((entry) => clusterId === undefined || entry.clusterId === clusterId);
@@ -166,12 +180,8 @@ async function followFrom(
     (newest, { afterRevision, timeMs }) => (afterRevision === 0 ? Math.max(newest, timeMs) : newest),
     Number.NEGATIVE_INFINITY,
   );
-  const { Follower } = await import("./follow.ts");
   const [last] = await continued(target, entries, options);
-  await context.withClient((client) => new Follower(client, target, options).run(last, fullMs), {
-    endpoints,
-    discover: true,
-  });
+  return { last, fullMs };
 }
 
 /** The newest backup of each cluster, if an increment can continue it. */
