@@ -58,6 +58,12 @@ describe("architecture rules of the repository", () => {
     );
     expect(callers.map(({ path }) => path)).toEqual([]);
   });
+  it("the operator's tests share their loaded modules, and so use a spy or a parameter instead of vi.mock", () => {
+    const mocking = sources.filter(
+      ({ path, code }) => path.startsWith("operator/") && /\bvi\s*\.\s*(mock|doMock)\b/.test(code),
+    );
+    expect(mocking.map(({ path }) => path)).toEqual([]);
+  });
   it("no test waits for a fixed time", () => expectNone(checkSleeps(sources)));
   it("there are no to-do marks and no disabled checks", () => expectNone(checkMarks(sources)));
   it("every module that a comment names exists", () => {

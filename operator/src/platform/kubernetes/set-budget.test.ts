@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import {
   correctDrift,
   createActWorld,
@@ -13,7 +13,11 @@ import type { V1PodDisruptionBudget } from "../../kube/objects.ts";
 import { act } from "./act.ts";
 import { voterLabel } from "./names.ts";
 
-vi.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
+// Skips the pauses between recounts.
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout"] }).setTimerTickMode("nextTimerAsync");
+  return () => void vi.useRealTimers();
+});
 
 const reason = "why";
 const input = inputFromScenario({ deleting: true, budget: { minAvailable: 1, voters: [0, 1] } });

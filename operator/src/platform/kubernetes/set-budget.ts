@@ -1,4 +1,3 @@
-import { setTimeout as timer } from "node:timers/promises";
 import { isKubeError } from "../../kube/kube-error.ts";
 import type { V1Pod, V1PodDisruptionBudget } from "../../kube/objects.ts";
 import type { Step } from "../../plan/step.ts";
@@ -50,7 +49,7 @@ async function awaitRecount(minAvailable: number, context: ActContext): Promise<
       );
     }
     await applyBudget(minAvailable, context, { [recountAnnotation]: String(attempt) });
-    await timer(pauseMs);
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
