@@ -8,6 +8,7 @@ import { connectErrorFromReplicaError, requestTooLarge } from "./errors.ts";
 import type { NodeRequest } from "./node-request.ts";
 
 const encodingHeaders = ["grpc-encoding", "content-encoding", "connect-content-encoding"] as const;
+const compressedFlag = 1;
 
 /** Returns true if the request has compressed messages. */
 export function isCompressed(request: Pick<NodeRequest, "headers">): boolean {
@@ -34,13 +35,30 @@ export function messageOf(
   const isEnveloped = header !== "content-encoding";
   const message = isEnveloped ? body.subarray(envelopeBytes) : body;
   const name = headers[header] ?? "identity";
-  if (isEnveloped ? (body[0]! & 1) === 0 : name === "identity") return message;
+  if (isEnveloped ? (body[0]! & compressedFlag) === 0 : name === "identity") return message;
   const decompress = name === compressionBrotli.name ? brotliDecompressSync : gunzipSync;
   try {
     return decompress(message, { maxOutputLength: limits.requestMaxBytes });
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Replaces a compressed envelope by one with the result of `messageOf`, so that connect-es does not decompress it again.
+ * A unary request of Connect has no envelope and is not changed: connect-es chooses by its headers, before the body arrives.
+ */
+export function withPlainEnvelope(
+  body: Buffer,
+  message: Uint8Array,
+  { headers }: Pick<NodeRequest, "headers">,
+): Buffer {
+  const header = encodingHeaderOf(headers["content-type"] ?? "");
+  const namesEncoding = (headers[header] ?? "identity") !== "identity";
+  if (header === "content-encoding" || !namesEncoding || body[0] !== compressedFlag) return body;
+  const envelope = Buffer.alloc(envelopeBytes);
+  envelope.writeUInt32BE(message.length, 1);
+  return Buffer.concat([envelope, message]);
 }
 
 function encodingHeaderOf(contentType: string): (typeof encodingHeaders)[number] {

@@ -25,7 +25,13 @@ import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission
 import { callKey, connectErrorFromThrown } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import type { ClientApi } from "./client-api.ts";
-import { isCompressed, isOneMessage, messageOf, requestCompressions } from "./compression.ts";
+import {
+  isCompressed,
+  isOneMessage,
+  messageOf,
+  requestCompressions,
+  withPlainEnvelope,
+} from "./compression.ts";
 import { countedCodeOfAnswer } from "./counted-code.ts";
 import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
 import { connectErrorFromReplicaError, type ErrorDialect, requestTooLarge } from "./errors.ts";
@@ -285,13 +291,13 @@ class Exchange {
   async *#checkedBody(isJsonWrite: boolean): AsyncGenerator<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.#boundedBody()) chunks.push(chunk);
-    const body = Buffer.concat(chunks);
-    const problem = this.#problemOf(body, isJsonWrite);
-    if (problem) throw this.#connectError(problem);
-    yield body;
+    const checked = this.#check(Buffer.concat(chunks), isJsonWrite);
+    if (checked instanceof ReplicaError) throw this.#connectError(checked);
+    yield checked;
   }
 
-  #problemOf(body: Buffer, isJsonWrite: boolean): ReplicaError | undefined {
+  /** Returns the body for connect-es, or the refusal. */
+  #check(body: Buffer, isJsonWrite: boolean): Buffer | ReplicaError {
     const { admission, limits } = this.#options;
     // connect-es ignores the header of a second message, and would run the first one unchecked.
     if (isJsonWrite && !isOneMessage(body, this.request))
@@ -304,7 +310,10 @@ class Exchange {
       const problem = this.#admitted?.reserve(message?.length ?? limits.requestMaxBytes);
       if (problem) return problem;
     }
-    return isJsonWrite && message ? checkJsonWrite(this.route.name, message) : undefined;
+    // connect-es says what is wrong with the body.
+    if (message === undefined) return body;
+    const problem = isJsonWrite ? checkJsonWrite(this.route.name, message) : undefined;
+    return problem ?? withPlainEnvelope(body, message, this.request);
   }
 
   async *#boundedBody(): AsyncGenerator<Uint8Array> {

@@ -1,0 +1,41 @@
+import { brotliCompressSync, gzipSync } from "node:zlib";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { compressionBrotli, compressionGzip } from "@connectrpc/connect-node";
+import { PutRequestSchema } from "@rstore/proto/rstore/v1/kv";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
+import { envelope, type Harness, rawCall, startHarness } from "./rpc-harness.ts";
+
+let harness: Harness;
+beforeAll(async () => {
+  harness = await startHarness();
+});
+afterAll(() => harness.close());
+
+const put = toBinary(PutRequestSchema, create(PutRequestSchema, { key: Buffer.from("a") }));
+const zipped = envelope(gzipSync(put), 1);
+
+async function isWritten(body: Buffer, headers: Record<string, string>): Promise<boolean> {
+  harness.api.calls.length = 0;
+  const usual = { "content-type": "application/grpc", "content-length": String(body.length) };
+  await rawCall(harness.session(), "/rstore.v1.KvService/Put", { ...usual, ...headers }, body);
+  return harness.api.calls.some(({ name }) => name === "write");
+}
+
+it.each([
+  ["application/grpc", compressionGzip, zipped],
+  ["application/grpc-web", compressionBrotli, envelope(brotliCompressSync(put), 1)],
+])("connect-es does not decompress a checked message of %s again", async (type, compression, body) => {
+  const decompress = vi.spyOn(compression, "decompress");
+  onTestFinished(() => decompress.mockRestore());
+  expect(await isWritten(body, { "content-type": type, "grpc-encoding": compression.name })).toBe(true);
+  expect(decompress).not.toHaveBeenCalled();
+});
+
+it.each([
+  ["the encoding header of another protocol", zipped, { "content-encoding": "gzip" }],
+  ["an unknown encoding", zipped, { "grpc-encoding": "zip" }],
+  ["another encoding than it names", zipped, { "grpc-encoding": "br" }],
+  ["a second message", Buffer.concat([zipped, zipped]), { "grpc-encoding": "gzip" }],
+])("a compressed request with %s is refused", async (_, body, headers) => {
+  expect(await isWritten(body, headers)).toBe(false);
+});
