@@ -7,6 +7,7 @@ import {
   TXN_DELETE_MAX_KEYS,
   TXN_SCAN_MAX_KEYS,
 } from "../mvcc/limits.ts";
+import { rangeDefaults } from "../runtime/range-defaults.ts";
 import type { AccessChange } from "./access-change.ts";
 import type {
   Compare,
@@ -37,18 +38,9 @@ function remove(start: string, end?: string, rest: Partial<DeleteOperation> = {}
 
 function range(start: string, end?: string, rest: Partial<RangeOperation> = {}): RangeOperation {
   return {
-    type: "range",
+    ...rangeDefaults,
     start: bytes(start),
     end: end === undefined ? undefined : bytes(end),
-    revision: undefined,
-    limit: 0,
-    keysOnly: false,
-    countOnly: false,
-    sort: { by: "key", descending: false },
-    minModRevision: 0n,
-    maxModRevision: 0n,
-    minCreateRevision: 0n,
-    maxCreateRevision: 0n,
     ...rest,
   };
 }

@@ -7,6 +7,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import type { Compare, RangeOperation, Relation, TxnOperation, TxnStep } from "../apply/operation.ts";
 import { assert } from "../assert.ts";
+import { rangeDefaults } from "../runtime/range-defaults.ts";
 import { rangesOf } from "../runtime/small-read.ts";
 import {
   deleteOperationFromRequest,
@@ -70,7 +71,7 @@ function stepFromOperation({ operation }: Pick<Operation, "operation">): TxnStep
       return deleteOperationFromRequest(operation.value);
     case "get":
       return {
-        ...anyRange,
+        ...rangeDefaults,
         start: operation.value.key,
         end: undefined,
         revision: revisionFromWire(operation.value.revision),
@@ -83,22 +84,10 @@ function stepFromOperation({ operation }: Pick<Operation, "operation">): TxnStep
   }
 }
 
-const anyRange = {
-  type: "range",
-  limit: 0,
-  keysOnly: false,
-  countOnly: false,
-  sort: { by: "key", descending: false },
-  minModRevision: 0n,
-  maxModRevision: 0n,
-  minCreateRevision: 0n,
-  maxCreateRevision: 0n,
-} as const satisfies Partial<RangeOperation>;
-
 function rangeStepFromRequest(request: RangeRequest): RangeOperation {
   const { start, end, revision, limit, reverse, keysOnly, countOnly } = rangeFromRequest(request);
   return {
-    ...anyRange,
+    ...rangeDefaults,
     start,
     end,
     revision,

@@ -3,6 +3,7 @@ import type { RangeOperation } from "../apply/operation.ts";
 import { GuardedReads } from "../guard/guarded-reads.ts";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
+import { rangeDefaults } from "./range-defaults.ts";
 import type { PacedOptions } from "./replica-api.ts";
 import { isSmallRead, rangesOf } from "./small-read.ts";
 
@@ -20,18 +21,9 @@ for (const [key, bytes] of Object.entries(sizes)) {
 
 function range(start: string, end?: string, options: Partial<RangeOperation> = {}): RangeOperation {
   return {
-    type: "range",
+    ...rangeDefaults,
     start: Buffer.from(start),
     end: end === undefined ? undefined : Buffer.from(end),
-    revision: undefined,
-    limit: 0,
-    keysOnly: false,
-    countOnly: false,
-    sort: { by: "key", descending: false },
-    minModRevision: 0n,
-    maxModRevision: 0n,
-    minCreateRevision: 0n,
-    maxCreateRevision: 0n,
     ...options,
   };
 }
