@@ -62,7 +62,7 @@ export class WriteQueue {
   #unanswered = 0;
   /** Lanes in which the last search found no write, and that got none since. */
   readonly #emptyLanes = new Set<WriteLane>();
-  /** Set while writes expire in a backlog. */
+  /** The queue counts as overloaded until this time, because a write has missed its deadline in a backlog. */
   #overloadEndMs: number | undefined;
   #closed: ReplicaError | undefined;
 
@@ -83,7 +83,7 @@ export class WriteQueue {
     return this.#overloadEndMs !== undefined;
   }
 
-  /** Saves a search of the whole queue in each turn. */
+  /** False if no write of the lane waits. This avoids a search of the whole queue in each turn. */
   mayHave(lane: WriteLane): boolean {
     return !this.#emptyLanes.has(lane);
   }
@@ -147,7 +147,7 @@ export class WriteQueue {
    * end of the queue it would always be too late.
    */
   #insert(write: QueuedWrite): void {
-    if (this.#overloadEndMs !== undefined && !write.forward && write.lane !== "lease") {
+    if (this.isOverloaded && !write.forward && write.lane !== "lease") {
       const before = this.#waiting.findLastIndex(({ deadlineMs }) => deadlineMs <= write.deadlineMs);
       this.#waiting.splice(before + 1, 0, write);
     } else this.#waiting.push(write);

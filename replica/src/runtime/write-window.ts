@@ -5,7 +5,7 @@ import type { WriteBatch, WriteQueue } from "./write-queue.ts";
 /** A write is expected to need this multiple of the time that the last batch took. */
 const DURATION_MARGIN = 1.5;
 
-/** But at most this share of the time that the last write in the queue has left, so that some write always qualifies. */
+/** That estimate is limited to this share of the time that the last write has left, so that at least one write is not late. */
 const NEEDED_MAX_SHARE = 3 / 4;
 
 /** The window can grow only if its period is longer than the time that a single batch takes. */
