@@ -266,7 +266,8 @@ function throughputOptions(flags: Flags): ThroughputOptions {
     seconds: flags.seconds,
     warmUpSeconds: flags.warmUp,
     valueBytes: flags.valueBytes,
-    keys: 10_000,
+    // All keys are put at once before the measurement, so together they have at most 100 MB.
+    keys: Math.min(10_000, Math.floor(100e6 / flags.valueBytes)),
     keyOrder: flags.keyOrder,
     ...(flags.profile !== undefined && { profileDirectory: flags.profile }),
   };
