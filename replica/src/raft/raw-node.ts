@@ -159,12 +159,12 @@ export class RawNode {
 
   /**
    * The connection to a peer was reset or closed. If the peer is the leader, or has this member's vote, this member
-   * campaigns soon.
+   * campaigns soon. A leader waits for {@link peerUnreachable}: its appends use a connection of their own, and may all
+   * still arrive.
    */
   peerDisconnected(peer: MemberId): void {
     const raft = this.#raft;
-    if (raft.role === "leader") this.peerUnreachable(peer);
-    else if (raft.role === "follower" && expectsLeader(raft) === peer) leaderDisconnected(raft);
+    if (raft.role === "follower" && expectsLeader(raft) === peer) leaderDisconnected(raft);
   }
 
   /** Treats the leader of this term as unknown until it is heard from, so that votes are no longer refused. */
@@ -297,7 +297,7 @@ export class RawNode {
     return this.#raft.log.applied;
   }
 
-  /** Read-only, for tests that check the rules of Raft after each step. */
+  /** Read-only. Includes the entries that are not durable yet. */
   get log(): LogView {
     return this.#raft.log;
   }
