@@ -1,17 +1,18 @@
-import type { PutOperation } from "@rstore/replica/internal/apply/operation";
 import { NO_MEMBER } from "@rstore/replica/internal/raft/types";
 import { expect, test } from "vitest";
-import { foundCluster } from "./cluster/found-cluster.ts";
+import {
+  calmShape,
+  electionTimeoutMs,
+  followerOf,
+  leaderOf,
+  putOf,
+  runUntil,
+  withCluster,
+} from "./calm-cluster.ts";
 import type { ReplicaCluster } from "./cluster/replica-cluster.ts";
 import type { Slot } from "./cluster/types.ts";
-import { drawPlan } from "./plan/draw-plan.ts";
-import type { Shape } from "./plan/types.ts";
-import { assemble } from "./run.ts";
-import { Coverage } from "./world/coverage.ts";
-import { fromEventLoop } from "./world/microtasks.ts";
-import { World } from "./world/world.ts";
+import type { World } from "./world/world.ts";
 
-const electionTimeoutMs = 1000;
 /**
  * Two rounds of votes, the first entry of the term, and the write itself. A message takes one millisecond and a disk
  * write four.
@@ -21,50 +22,6 @@ const faults = 5;
 const thinkMs = 20;
 /** The pause after a cut: more than two election timeouts. */
 const writesAfter = 100;
-
-const MiB = 1024 * 1024;
-
-/** A cluster with production's limits on a network without faults. Its disks have realistic delays. */
-function calmShape(members: number): Shape {
-  return {
-    ...drawPlan(1).shape,
-    members,
-    slots: members,
-    clients: 0,
-    electionTimeoutMs,
-    heartbeatIntervalMs: electionTimeoutMs / 10,
-    throughCodecs: false,
-    operator: undefined,
-    limits: {
-      flushBytes: 16 * MiB,
-      flushIntervalMs: 200,
-      logRetainedEntries: 20_000,
-      logRetainedBytes: 64 * MiB,
-      logPinnedMaxBytes: 512 * MiB,
-      compactionMarginEntries: 128,
-      appendMaxBytes: MiB,
-      inflightMaxMessages: 128,
-      entryMaxOperations: 4096,
-      snapshotChunkBytes: MiB / 4,
-      valueMaxBytes: 1000,
-    },
-    network: {
-      latencyMinUs: 200,
-      latencyMeanUs: 300,
-      lossChance: 0,
-      duplicateChance: 0,
-      reorderChance: 0,
-      corruptChance: 0,
-      bytesPerSecond: undefined,
-    },
-    disk: { flushMinUs: 1000, flushMaxUs: 4000, stallChance: 0, stallMeanUs: 0 },
-  };
-}
-
-function putOf(name: string): PutOperation {
-  const key = Buffer.from(name);
-  return { type: "put", key, value: key, lease: 0n, previous: false, expectedModRevision: undefined };
-}
 
 /** Writes through one replica, one value after another, and records the longest time without an acknowledgement. */
 class Writer {
@@ -152,32 +109,10 @@ function longestWaitMs(cluster: ReplicaCluster, struck: Slot, fault: Fault): num
   return Math.max(...writers.map(({ longestMs }) => longestMs));
 }
 
-function runUntil(cluster: ReplicaCluster, isDone: () => boolean): void {
-  const limitUs = cluster.world.nowUs + 60 * electionTimeoutMs * 1000;
-  while (!isDone()) if (!cluster.step(limitUs)) throw new Error("the condition was not reached");
-}
-
 /** Strikes one cluster several times in a row, and returns what `strike` measured each time. */
 function measureFaults(members: number, strike: (cluster: ReplicaCluster) => number): Promise<number[]> {
-  return fromEventLoop(() => {
-    const seed = members;
-    const world = new World({ seed, coverage: new Coverage(), transcript: undefined });
-    const { cluster } = assemble({ seed, shape: calmShape(members), faults: [] }, world);
-    let isFounded = false;
-    world.at(0, () => {
-      for (const slot of cluster.slots) slot.start();
-      void foundCluster(cluster, () => false).then(() => {
-        isFounded = true;
-      });
-    });
-    runUntil(cluster, () => isFounded);
-    return Array.from({ length: faults }, () => strike(cluster));
-  });
+  return withCluster(calmShape(members), (cluster) => Array.from({ length: faults }, () => strike(cluster)));
 }
-
-const leaderOf = (cluster: ReplicaCluster): Slot => cluster.leaders()[0]!;
-const followerOf = ({ slots }: ReplicaCluster): Slot =>
-  slots.find(({ member }) => member?.isLeader === false)!;
 
 test.each([
   { members: 3, fault: "is cut off", strike: cutOff },

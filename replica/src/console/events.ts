@@ -32,6 +32,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "snapshot.made": "snapshot",
   "snapshot.refused": "snapshot",
   "snapshot.offered": "snapshot",
+  "snapshot.outdated": "snapshot",
   "snapshot.sent": "snapshot",
   "snapshot.send.failed": "snapshot",
   "snapshot.fetch": "snapshot",

@@ -84,6 +84,18 @@ export const raftMessages = defineMessages({
       "The member can fetch the snapshot from this replica, because it needs compacted entries or has lost its store.",
     action: NOTHING_TO_DO,
   },
+  "snapshot.outdated": {
+    level: "warn",
+    text: "more than {maxBytes} bytes were written after index {index}, so a member may need another snapshot",
+    fields: {
+      index: "of the snapshot, or the last one that the member has",
+      maxBytes: "`--log-pinned-max-bytes`",
+    },
+    repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
+    meaning: "The log no longer keeps the entries that a member needs after its snapshot.",
+    action:
+      "If it repeats, write less until the member has caught up, or raise `--log-pinned-max-bytes` if the disks have room.",
+  },
   "snapshot.sent": {
     level: "info",
     text: "member {peer} has fetched the snapshot",

@@ -122,7 +122,7 @@ export const configSchema = z.object({
   logRetainedBytes: bytes.default(64 * MIB).describe("bytes of applied entries kept in the log"),
   logPinnedMaxBytes: bytes
     .default(512 * MIB)
-    .describe("bytes of log kept for a follower that is fetching a snapshot"),
+    .describe("bytes of log kept for a follower that catches up by a snapshot"),
   flushBytes: bytes
     .default(16 * MIB)
     .describe("applied changes are written to store/ when they reach this size, and at 64MiB at the latest"),

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
 import { Store } from "../mvcc/store.ts";
@@ -28,7 +28,7 @@ function statusWith(...others: { id: bigint; match: bigint; recentActive?: boole
 function idleParts(change: object): Parts {
   return {
     isLeader: () => true,
-    snapshotSender: { tick: () => {}, pinnedIndex: () => undefined },
+    snapshotSender: { tick: () => {}, pinnedIndexes: () => [] },
     clock: { nowMs: () => 0 },
     machine: { store: new Store(new MemoryBackend()), durableAppliedIndex: 0n, endHistoryHolds: () => {} },
     compactor: { tick: () => {} },
@@ -161,6 +161,30 @@ test("the log keeps less on a disk with little space, and a margin of large entr
   expect(await keeping(400 * entryBytes, 200 * entryBytes), "before puts are refused").toBe(800n);
   expect(await keeping(400 * entryBytes, 0)).toBe(950n);
   expect(await keeping(entryBytes, 1e9), "not beyond what the store has").toBe(990n);
+});
+
+test.each([
+  ["the lowest index", 1n, [700n, 500n], 500n, []],
+  ["another index if one is beyond the limit", 1n, [499n, 700n], 700n, ["snapshot.outdated"]],
+  ["no index that it has passed", 602n, [600n], 900n, []],
+])("for followers, the log is kept after %s (A15)", async (_, firstIndex, pinned, through, warnings) => {
+  const compact = vi.fn(async () => {});
+  const record = vi.fn();
+  const bytesAfter = (index: bigint) => Number(1000n - index);
+  const { directory, machine } = idleParts({});
+  await handOversUntil(0, {
+    directory: {
+      ...directory,
+      log: { firstIndex: () => firstIndex, indexLeaving: () => 900n, bytesAfter, compact },
+    },
+    machine: { ...machine, durableAppliedIndex: 990n },
+    snapshotSender: { tick: () => {}, pinnedIndexes: () => pinned },
+    disk: { check: async () => {}, report: { state: "ok", growthBytes: 1e9 } },
+    config: { logRetainedBytes: 100, logPinnedMaxBytes: 500, electionTimeoutMs },
+    log: { record },
+  });
+  expect(compact.mock.calls).toEqual([[through]]);
+  expect(record.mock.calls.map(([id]) => id)).toEqual([...warnings, "log.compacted"]);
 });
 
 test("the disk is checked early if a fast writer may have filled it (B11)", () => {

@@ -117,9 +117,11 @@ export class Housekeeping {
     let through = durable - limits.compactionMarginEntries;
     if (retained < through || log.bytesAfter(through) > bytes)
       through = retained < durable ? retained : durable;
-    const pinned = snapshotSender.pinnedIndex();
-    if (pinned !== undefined && pinned < through && log.bytesAfter(pinned) <= config.logPinnedMaxBytes) {
-      through = pinned;
+    const maxBytes = config.logPinnedMaxBytes;
+    for (const pinned of snapshotSender.pinnedIndexes(bytes)) {
+      if (pinned >= through || pinned + 1n < log.firstIndex()) continue;
+      if (log.bytesAfter(pinned) <= maxBytes) through = pinned;
+      else logger.record("snapshot.outdated", { index: pinned, maxBytes });
     }
     if (through < log.firstIndex()) return;
     log.compact(through).then(() => logger.record("log.compacted", { through }), failed);

@@ -60,6 +60,8 @@ export const limits = {
    * does not affect readiness.
    */
   cutOffTimeouts: 3,
+  /** A member is not ready when a committed entry has not arrived after this many election timeouts. */
+  lagTimeouts: 5,
   /** Time between two compactions that the leader proposes. */
   compactionEveryMs: 10_000,
   /** Number of revision samples, spread over the seconds of history that are kept. */

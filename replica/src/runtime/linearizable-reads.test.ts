@@ -65,6 +65,18 @@ describe("LinearizableReads", () => {
     expect(reads.pending).toBe(0);
   });
 
+  test.each([
+    [false, "has not caught up"],
+    [true, "no leader confirmed"],
+  ])("a read that expires behind confirmed reads (cut off: %s) says: %s", async (isCutOff, cause) => {
+    const reads = new LinearizableReads({ ...limits, readRequestsMax: 1 });
+    void reads.add(200, () => {});
+    reads.confirmed([{ requestId: requests(reads)[0]!, index: 7n }]);
+    const read = reads.add(100, () => {});
+    reads.expire(100, isCutOff);
+    await expect(read).rejects.toThrow(cause);
+  });
+
   test("a new member refuses reads while it still receives the data, so that callers ask another member", async () => {
     let nowMs = 0;
     const reads = new LinearizableReads(limits, () => nowMs);

@@ -111,6 +111,14 @@ export class LinearizableReads {
     this.#isCatchingUp = true;
   }
 
+  /** For how long the oldest confirmed read has waited for an entry after `lastIndex`; 0 if none does. */
+  waitForEntriesMs(lastIndex: bigint): number {
+    for (const { index, confirmedMs } of this.#rounds.values()) {
+      if (index !== undefined && index > lastIndex) return this.#nowMs() - confirmedMs;
+    }
+    return 0;
+  }
+
   /** Serves reads whose index is applied. */
   serve(appliedIndex: bigint): void {
     for (const [requestId, round] of this.#rounds) {
@@ -128,17 +136,23 @@ export class LinearizableReads {
     const late = (read: WaitingRead): boolean =>
       !read.settled && (read.deadlineMs <= nowMs || (isCutOff && read.canFailOver));
     if (this.#waiting.some(late)) {
-      for (const read of this.#waiting) if (late(read)) this.#settle(read, expiredError());
+      const isBehind = !isCutOff && this.#isFullOfConfirmedRounds;
+      for (const read of this.#waiting) if (late(read)) this.#settle(read, lateError(isBehind));
       this.#waiting = this.#waiting.filter((read) => !read.settled);
     }
     for (const [requestId, { reads, index, confirmedMs }] of this.#rounds) {
-      const lateError = index === undefined ? expiredError : () => behindError("deadline-exceeded");
-      for (const read of reads) if (late(read)) this.#settle(read, lateError());
+      for (const read of reads) if (late(read)) this.#settle(read, lateError(index !== undefined));
       // A member that catches up may need minutes to receive the data. Its callers can ask another one meanwhile.
       if (!this.#isCatchingUp || this.#nowMs() - confirmedMs < this.#limits.catchUpAskMs) continue;
       this.#rounds.delete(requestId);
       for (const read of reads) this.#settle(read, behindError("not-ready"));
     }
+  }
+
+  /** Whether further reads wait only because this member lacks the entries for earlier ones. */
+  get #isFullOfConfirmedRounds(): boolean {
+    const rounds = [...this.#rounds.values()];
+    return rounds.length >= this.#limits.readRequestsMax && rounds.every(({ index }) => index !== undefined);
   }
 
   close(error: ReplicaError): void {
@@ -158,7 +172,8 @@ export class LinearizableReads {
   }
 }
 
-function expiredError(): ReplicaError {
+function lateError(isBehind: boolean): ReplicaError {
+  if (isBehind) return behindError("deadline-exceeded");
   return new ReplicaError(
     "deadline-exceeded",
     "no leader confirmed the read before its deadline: a majority of the members may be down or cut off",

@@ -106,7 +106,7 @@ export class Member {
       ...parts,
       machine: this.machine,
       isLongCutOff: () => this.readiness.isLongCutOff,
-      needsSnapshot: () => this.readiness.needsSnapshot,
+      isFarBehind: () => this.readiness.isFarBehind,
       isDiskStalled: () => this.isDiskStalled,
     });
     this.peers = new PeerDirectory(this.id, (peers) => transport.setPeers(peers), limits, parts.versions);
@@ -407,6 +407,7 @@ export class Member {
     }
     this.#log.progressed({ term: this.node.term, compactedRevision: this.machine.store.compactedRevision });
     this.readiness.leaderIs(this.#leaderContact);
+    this.readiness.logEndsAt(this.node.log.lastIndex);
     this.readiness.confirm();
     this.#waiters.check(nowMs);
     this.proposals.dropOlderTerms(this.machine.appliedIndex, this.machine.applier.appliedTerm);

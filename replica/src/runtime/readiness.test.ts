@@ -137,3 +137,21 @@ test("a member whose disk has no room for a snapshot says so, and not that it ca
   await catchUp();
   expect(readiness.problems("long")).toEqual([]);
 });
+
+test.each([
+  ["has not arrived", 8n, true],
+  ["takes long to apply", 9n, false],
+])("a member whose reads wait for an entry that %s", async (_, lastIndex, isBehind) => {
+  await catchUp();
+  const read = reads.add(Number.POSITIVE_INFINITY, () => "served");
+  for (const requestId of ask()) reads.confirmed([{ requestId, index: 9n }]);
+  await clock.advance(4999);
+  readiness.logEndsAt(lastIndex);
+  expect(readiness.isCaughtUp).toBe(true);
+  await clock.advance(1);
+  readiness.logEndsAt(lastIndex);
+  expect([readiness.isFarBehind, readiness.isCaughtUp]).toEqual([isBehind, !isBehind]);
+  reads.expire(clock.nowMs());
+  reads.serve(9n);
+  expect(await read).toBe("served");
+});

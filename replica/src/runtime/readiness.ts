@@ -21,6 +21,7 @@ const behindProblems = {
   start: "has not caught up since its start",
   cut: "has not caught up since it was cut off",
   snapshot: "is behind the leader, and catches up by a snapshot",
+  lag: "is behind the leader: its network or its disk is too slow for the writes",
 };
 
 /** Whether a member serves linearizable requests, as far as it knows without asking others (C4). */
@@ -43,8 +44,13 @@ export class Readiness {
   }
 
   /** Whether the member was offered a snapshot, and has not caught up since. */
-  get needsSnapshot(): boolean {
+  get #needsSnapshot(): boolean {
     return !this.isCaughtUp && this.#behindSince === "snapshot";
+  }
+
+  /** Whether the member is known to lack changes of the last seconds, or more. */
+  get isFarBehind(): boolean {
+    return this.#needsSnapshot || (!this.isCaughtUp && this.#behindSince === "lag");
   }
 
   /** Whether the member has been cut off for so long that it is not ready. */
@@ -58,6 +64,18 @@ export class Readiness {
     this.#behindSince = "snapshot";
     this.#parts.reads.fellBehind();
     if (this.#caughtUp === "yes") this.#caughtUp = "no";
+  }
+
+  /**
+   * Notices from waiting reads that the member has fallen behind. Only entries that have not arrived count. A majority has
+   * every committed entry, whereas an entry that takes long to apply would make all members unready at once.
+   */
+  logEndsAt(lastIndex: bigint): void {
+    const { reads, limits, electionTimeoutMs } = this.#parts;
+    if (!this.isCaughtUp || this.#leader !== "reachable") return;
+    if (reads.waitForEntriesMs(lastIndex) < limits.lagTimeouts * electionTimeoutMs) return;
+    this.#caughtUp = "no";
+    this.#behindSince = "lag";
   }
 
   leaderIs(contact: LeaderContact): void {
@@ -103,7 +121,7 @@ export class Readiness {
       const hasLeader = this.#leader !== "unknown";
       problems.push(hasLeader ? "has no connection to the peer port of the leader" : "no leader is known");
     }
-    if (this.needsSnapshot && this.#parts.lacksRoomForSnapshot()) {
+    if (this.#needsSnapshot && this.#parts.lacksRoomForSnapshot()) {
       problems.push(`is behind the leader, and ${NO_ROOM_FOR_SNAPSHOT}`);
     } else if (!this.isCaughtUp) problems.push(behindProblems[this.#behindSince]);
     return problems;

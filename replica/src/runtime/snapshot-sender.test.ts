@@ -53,6 +53,7 @@ beforeEach(() => {
   const log: Partial<DurableLog> = {
     snapshot: () => offered,
     firstIndex: () => 90n,
+    bytesAfter: (index) => Number(durableApplied - index),
     offerSnapshot: (snapshot) => {
       offered = snapshot;
     },
@@ -82,18 +83,18 @@ async function made(): Promise<void> {
 }
 
 test("during a copy the log is kept from the copy's start, or the copy would be too old when it is complete (A15)", async () => {
-  expect(sender.pinnedIndex()).toBeUndefined();
+  expect(sender.pinnedIndexes(0)).toEqual([]);
   expect(sender.logForCore().snapshot()).toBeUndefined();
-  expect(sender.pinnedIndex()).toBe(100n);
+  expect(sender.pinnedIndexes(0)).toEqual([100n]);
 });
 
 test("a new copy is kept usable for a while until it is offered (A15)", async () => {
   await made();
   sender.tick();
-  expect(sender.pinnedIndex()).toBe(105n);
+  expect(sender.pinnedIndexes(0)).toEqual([105n]);
   nowMs = limits.snapshotStalledMs;
   sender.tick();
-  expect(sender.pinnedIndex()).toBeUndefined();
+  expect(sender.pinnedIndexes(0)).toEqual([]);
 });
 
 test("the log is kept until the follower has installed the snapshot (A15)", async () => {
@@ -101,10 +102,49 @@ test("the log is kept until the follower has installed the snapshot (A15)", asyn
   sender.offer(offerTo(2n, 105n));
   sender.fetched(2n, true);
   sender.tick();
-  expect(sender.pinnedIndex(), "fetched, not acknowledged").toBe(105n);
+  expect(sender.pinnedIndexes(0), "fetched, not acknowledged").toEqual([105n]);
   acknowledged = 105n;
   sender.tick();
-  expect(sender.pinnedIndex(), "acknowledged").toBeUndefined();
+  expect(sender.pinnedIndexes(0), "acknowledged").toEqual([]);
+});
+
+/** The follower has installed the snapshot at 105, and the log ends at 205. An entry has one byte. */
+async function installed({ isOfferedAgain = false } = {}): Promise<void> {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  sender.fetched(2n, true);
+  if (isOfferedAgain) sender.offer(offerTo(2n, 105n));
+  acknowledged = 105n;
+  durableApplied = 205n;
+  sender.tick();
+}
+
+test.each([false, true])(
+  "the log is kept until the follower has caught up (offered again: %s)",
+  async (isOfferedAgain) => {
+    await installed({ isOfferedAgain });
+    for (acknowledged of [105n, 150n, 204n]) {
+      expect(sender.pinnedIndexes(0)).toEqual([acknowledged]);
+      nowMs += limits.snapshotStalledMs - 1;
+      sender.tick();
+    }
+    acknowledged = 205n;
+    expect(sender.pinnedIndexes(0)).toEqual([]);
+  },
+);
+
+test("no log is kept for a follower that stalls after its snapshot", async () => {
+  await installed();
+  nowMs += limits.snapshotStalledMs;
+  expect(sender.pinnedIndexes(0)).toEqual([]);
+});
+
+test("no log is kept for a follower that falls further behind after its snapshot", async () => {
+  await installed();
+  durableApplied += 10n;
+  expect(sender.pinnedIndexes(10)).toEqual([105n]);
+  durableApplied += 1n;
+  expect(sender.pinnedIndexes(10)).toEqual([]);
 });
 
 test("a follower that never acknowledges the snapshot keeps the log for a limited time", async () => {
@@ -113,7 +153,7 @@ test("a follower that never acknowledges the snapshot keeps the log for a limite
   sender.fetched(2n, true);
   nowMs = limits.snapshotStalledMs;
   sender.tick();
-  expect(sender.pinnedIndex()).toBeUndefined();
+  expect(sender.pinnedIndexes(0)).toEqual([]);
 });
 
 test.each(["stalls", "breaks off"])("the log is kept for the next offer when a transfer %s", async (how) => {
@@ -123,10 +163,10 @@ test.each(["stalls", "breaks off"])("the log is kept for the next offer when a t
   else sender.fetched(2n, false);
   sender.tick();
   expect(sender.underWay).toBe(0);
-  expect(sender.pinnedIndex()).toBe(105n);
+  expect(sender.pinnedIndexes(0)).toEqual([105n]);
   nowMs += limits.snapshotStalledMs;
   sender.tick();
-  expect(sender.pinnedIndex(), "for a limited time").toBeUndefined();
+  expect(sender.pinnedIndexes(0), "for a limited time").toEqual([]);
 });
 
 test("a member that lost its store is only offered a copy with the required index (B7)", () => {
@@ -168,7 +208,7 @@ test("an offer that is repeated during the installation does not count as failed
   nowMs = limits.snapshotStalledMs;
   sender.tick();
   expect(metrics.snapshotSends.labels({ result: "failed" }).value).toBe(0);
-  expect([sender.underWay, sender.pinnedIndex()]).toEqual([0, undefined]);
+  expect([sender.underWay, sender.pinnedIndexes(0)]).toEqual([0, []]);
 });
 
 test("a requested snapshot that is not fetched counts as failed, although the member has the log (B7)", async () => {

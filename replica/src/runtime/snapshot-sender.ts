@@ -2,30 +2,21 @@ import { formatId } from "@rstore/proto/words/ids";
 import type { Logger } from "../log.ts";
 import type { InstallSnapshot, LogStorage, MemberId } from "../raft/types.ts";
 import {
-  type DurableLog,
   type SnapshotChunk,
   type SnapshotDescription,
   type SnapshotSource,
   StorageError,
 } from "../storage/types.ts";
 import type { SnapshotOffer, SnapshotRequest } from "../transport/types.ts";
-import type { Clock } from "./clock.ts";
-import type { RuntimeLimits } from "./limits.ts";
+import { type CatchUpParts, CatchUps } from "./catch-ups.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
 
-interface SnapshotSenderParts {
+interface SnapshotSenderParts extends CatchUpParts {
   readonly source: SnapshotSource;
-  readonly log: DurableLog;
   readonly logger: Logger;
-  readonly clock: Clock;
-  readonly limits: RuntimeLimits;
   readonly metrics: RuntimeMetrics;
   readonly offer: (offer: SnapshotOffer) => void;
   readonly term: () => bigint;
-  /** A copy of the store that starts now covers at least this index. */
-  readonly durableApplied: () => bigint;
-  /** As leader: the index up to which a member has acknowledged the log. */
-  readonly acknowledged: (peer: MemberId) => bigint | undefined;
   /** Notifies the core that a transfer has succeeded or failed. */
   readonly sent: (peer: MemberId, ok: boolean) => void;
   readonly failed: (error: unknown) => void;
@@ -37,15 +28,18 @@ interface Offer {
   progressMs: number;
   /** The follower needs no snapshot once it has acknowledged this index; undefined if it has lost only its store. */
   readonly neededUntil: bigint | undefined;
+  isInstalled: boolean;
 }
 
 /**
  * Provides snapshots as leader: creates one when the core needs it, offers it, lets followers fetch it, and drops
  * followers that have stopped fetching. The log is kept from the snapshot's index on while the snapshot is created,
- * offered, fetched and installed, and for a while after a transfer has failed. Otherwise the follower would need another snapshot afterwards, forever (A15).
+ * offered, fetched and installed, and for a while after a transfer has failed. Then it is kept while the follower catches
+ * up. Otherwise the follower would need another snapshot, forever (A15).
  */
 export class SnapshotSender {
   readonly #parts: SnapshotSenderParts;
+  readonly #catchUps: CatchUps;
   /** The lowest index that the copy in progress may have. */
   #makingFrom: bigint | undefined;
   #retryAtMs = 0;
@@ -61,6 +55,7 @@ export class SnapshotSender {
 
   constructor(parts: SnapshotSenderParts) {
     this.#parts = parts;
+    this.#catchUps = new CatchUps(parts);
   }
 
   /** The log for the core. If the core reads a snapshot that does not exist, one is created. */
@@ -145,7 +140,7 @@ export class SnapshotSender {
     this.#parts.logger.record("snapshot.offered", fields);
     this.#freshUntilMs = 0;
     this.#awaited.delete(peer);
-    this.#offered.set(peer, { sinceMs: nowMs, progressMs: nowMs, neededUntil });
+    this.#offered.set(peer, { sinceMs: nowMs, progressMs: nowMs, neededUntil, isInstalled: false });
   }
 
   read(snapshotId: string, offset: number): AsyncIterable<SnapshotChunk> | undefined {
@@ -185,10 +180,15 @@ export class SnapshotSender {
   tick(): void {
     const { clock, limits, source, log, logger, metrics, failed, acknowledged } = this.#parts;
     const nowMs = clock.nowMs();
-    for (const [peer, { progressMs, neededUntil }] of this.#offered) {
+    for (const [peer, offered] of this.#offered) {
+      const { progressMs, neededUntil } = offered;
+      if (!offered.isInstalled && neededUntil !== undefined && (acknowledged(peer) ?? 0n) >= neededUntil) {
+        offered.isInstalled = true;
+        this.#catchUps.installed(peer, neededUntil);
+      }
       if (nowMs - progressMs < limits.snapshotStalledMs) continue;
       // The core repeats its offer while a follower flushes the fetched file, and the follower ignores the repetition.
-      if (neededUntil !== undefined && (acknowledged(peer) ?? 0n) >= neededUntil) {
+      if (offered.isInstalled) {
         this.#ended(peer, true);
         continue;
       }
@@ -198,6 +198,7 @@ export class SnapshotSender {
     }
     for (const [peer, { index, sinceMs }] of this.#awaited) {
       const done = (acknowledged(peer) ?? 0n) >= index;
+      if (done) this.#catchUps.installed(peer, index);
       if (done || nowMs - sinceMs >= limits.snapshotStalledMs) this.#awaited.delete(peer);
     }
     const current = source.current();
@@ -212,13 +213,13 @@ export class SnapshotSender {
     return this.#offered.size;
   }
 
-  /** The index from which the log must be kept for snapshots in progress; undefined if there are none. */
-  pinnedIndex(): bigint | undefined {
+  /** The indexes after which followers need the log. For `growthMaxBytes` see {@link CatchUps.follow}. */
+  pinnedIndexes(growthMaxBytes: number): bigint[] {
     const { clock, source } = this.#parts;
-    const inUse = this.#offered.size > 0 || this.#awaited.size > 0 || clock.nowMs() < this.#freshUntilMs;
-    const index = inUse ? source.current()?.snapshot.index : undefined;
-    const from = this.#makingFrom;
-    return index === undefined || (from !== undefined && from < index) ? from : index;
+    const isOffered = [...this.#offered.values()].some(({ isInstalled }) => !isInstalled);
+    const inUse = isOffered || this.#awaited.size > 0 || clock.nowMs() < this.#freshUntilMs;
+    const copies = [this.#makingFrom, inUse ? source.current()?.snapshot.index : undefined];
+    return [...copies.filter((index) => index !== undefined), ...this.#catchUps.follow(growthMaxBytes)];
   }
 }
 

@@ -18,7 +18,7 @@ export class DeskHarness {
   readonly failures: unknown[] = [];
   readonly desk: WatchDesk;
   isLongCutOff = false;
-  needsSnapshot = false;
+  isFarBehind = false;
   isDiskStalled = false;
 
   constructor(changedLimits: Partial<RuntimeLimits> = {}) {
@@ -29,7 +29,7 @@ export class DeskHarness {
       metrics: noMetrics,
       machine: { store: this.store },
       isLongCutOff: () => this.isLongCutOff,
-      needsSnapshot: () => this.needsSnapshot,
+      isFarBehind: () => this.isFarBehind,
       isDiskStalled: () => this.isDiskStalled,
       failed: (error) => this.failures.push(error),
     });

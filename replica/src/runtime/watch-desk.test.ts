@@ -15,7 +15,7 @@ beforeEach(() => {
   harness = new DeskHarness();
 });
 
-test.each(["isLongCutOff", "needsSnapshot", "isDiskStalled"] as const)(
+test.each(["isLongCutOff", "isFarBehind", "isDiskStalled"] as const)(
   "progress is reported at each interval, but not while a member %s",
   async (state) => {
     const { clock, desk } = harness;

@@ -19,7 +19,7 @@ interface WatchDeskParts {
   readonly machine: Pick<StateMachine, "store">;
   /** Whether this member has had no leader, or no connection to it, for three election timeouts. */
   readonly isLongCutOff: () => boolean;
-  readonly needsSnapshot: () => boolean;
+  readonly isFarBehind: () => boolean;
   /** A member whose disk has stalled acknowledges nothing, so the leader soon sends it no more entries. */
   readonly isDiskStalled: () => boolean;
   /** Called if the store can't be read. The process must exit then. */
@@ -158,7 +158,7 @@ export class WatchDesk {
 
   /** Whether this member may lack new changes. It reports no progress then, so that clients move to another one. */
   get #isStale(): boolean {
-    return this.#parts.isLongCutOff() || this.#parts.needsSnapshot() || this.#parts.isDiskStalled();
+    return this.#parts.isLongCutOff() || this.#parts.isFarBehind() || this.#parts.isDiskStalled();
   }
 
   #tellProgress(stream: OpenStream, intervalMs: number): void {

@@ -90,8 +90,8 @@ export const runtimeMutations: readonly Mutation[] = [
     isAboutLiveness: true,
     faults: ["A15"],
     file: "runtime/snapshot-sender.ts",
-    search: "    return index === undefined || (from !== undefined && from < index) ? from : index;",
-    replace: "    return from === index ? index : undefined;",
+    search: "[this.#makingFrom, inUse ? source.current()?.snapshot.index : undefined];",
+    replace: "inUse ? [] : [undefined];",
   },
   {
     name: "applies-while-the-store-is-being-replaced",
