@@ -4,6 +4,7 @@ import { type ClientHttp2Session, connect as connectHttp2, constants } from "nod
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { text } from "node:stream/consumers";
 import { connect as connectTls, type PeerCertificate, type TLSSocket } from "node:tls";
 import { Code, createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
@@ -122,6 +123,17 @@ function plainSocket(port: number): Socket {
 }
 
 describe("a port with TLS", () => {
+  it("answers a burst of HTTP/1 callers that end their side after the request, and closes their connections", async () => {
+    const { port } = await start({ timeouts: { keepAliveTimeoutMs: 600_000 } });
+    const callers = Array.from({ length: 64 }, () => connectTls(port, "127.0.0.1", { ca: authority.cert }));
+    // The server sends a session ticket when it has finished the handshake.
+    await Promise.all(callers.map((caller) => once(caller, "session")));
+    const responses = await Promise.all(
+      callers.map((caller) => text(caller.end("GET /status HTTP/1.1\r\nhost: localhost\r\n\r\n"))),
+    );
+    expect(responses.filter((response) => response.startsWith("HTTP/1.1 200"))).toHaveLength(callers.length);
+  });
+
   it("serves HTTP/2 and HTTP/1.1, and prefers HTTP/2", async () => {
     const { url, port } = await start();
     expect(await putAndGet(sessionTo(url))).toBe("MQ==");

@@ -62,13 +62,16 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
       clearTimeout(timer);
       undecided.delete(socket);
     };
-    const serveInTurn = (served: Socket, protocol: Protocol): void =>
+    const serveInTurn = (served: Socket, protocol: Protocol): void => {
+      const releaseEnd = protocol === "http1" ? holdEnd(served) : undefined;
       inTurn(served, () => {
         // A TLS socket is destroyed some time after the socket below it.
         if (socket.destroyed) return;
         decided();
         serve(served, protocol);
+        if (releaseEnd) setImmediate(releaseEnd);
       });
+    };
     socket.once("close", decided);
     readProtocol(socket, tls !== undefined, (spoken) => {
       if (spoken === "tls") {
@@ -86,7 +89,7 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
         refuse(socket, spoken, httpsRequired);
       } else if (spoken === "http2") serveInTurn(socket, spoken);
       else {
-        // A caller such as `nc -N` ends its side after the request. If node:http reads both at once, it sends no response.
+        // Plain HTTP/1 does not wait, so it needs no `holdEnd`.
         decided();
         serve(socket, spoken);
       }
@@ -96,6 +99,25 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
     for (const socket of undecided) socket.destroy();
   };
   return { accept, closeUndecided };
+}
+
+/**
+ * Hides the end of the input until the returned function is called. A caller such as `nc -N` ends its side after the
+ * request. If node:http finds both in the buffer of a socket that has waited, it closes the connection before the response.
+ * `pause` would not help: a paused socket still reads into its buffer.
+ */
+function holdEnd(socket: Socket): () => void {
+  const { push } = socket;
+  let hasEnded = false;
+  socket.push = (chunk, encoding) => {
+    if (chunk !== null) return push.call(socket, chunk, encoding);
+    hasEnded = true;
+    return false;
+  };
+  return () => {
+    socket.push = push;
+    if (hasEnded) socket.push(null);
+  };
 }
 
 /** Calls `decide` when the first bytes identify the protocol. No byte of the connection is consumed. */
