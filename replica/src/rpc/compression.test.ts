@@ -24,10 +24,13 @@ async function isWritten(body: Buffer, headers: Record<string, string>): Promise
 it.each([
   ["application/grpc", compressionGzip, zipped],
   ["application/grpc-web", compressionBrotli, envelope(brotliCompressSync(put), 1)],
+  ["application/proto", compressionGzip, gzipSync(put)],
+  ["application/json", compressionBrotli, brotliCompressSync('{"key":"YQ=="}')],
 ])("connect-es does not decompress a checked message of %s again", async (type, compression, body) => {
   const decompress = vi.spyOn(compression, "decompress");
   onTestFinished(() => decompress.mockRestore());
-  expect(await isWritten(body, { "content-type": type, "grpc-encoding": compression.name })).toBe(true);
+  const header = type.includes("grpc") ? "grpc-encoding" : "content-encoding";
+  expect(await isWritten(body, { "content-type": type, [header]: compression.name })).toBe(true);
   expect(decompress).not.toHaveBeenCalled();
 });
 
@@ -38,4 +41,15 @@ it.each([
   ["a second message", Buffer.concat([zipped, zipped]), { "grpc-encoding": "gzip" }],
 ])("a compressed request with %s is refused", async (_, body, headers) => {
   expect(await isWritten(body, headers)).toBe(false);
+});
+
+it.each([
+  ["an unknown encoding", "zip", gzipSync(put), "unknown compression"],
+  ["a plain body", "gzip", put, "decompression failed"],
+  ["a body without its end", "gzip", gzipSync(put).subarray(0, -4), "decompression failed"],
+  ["too large a message", "gzip", gzipSync(Buffer.alloc(8 * 1024 * 1024)), "resource_exhausted"],
+])("a compressed request of Connect with %s gets the reason", async (_, encoding, body, reason) => {
+  const headers = { "content-type": "application/proto", "content-encoding": encoding };
+  const response = await rawCall(harness.session(), "/rstore.v1.KvService/Put", headers, body);
+  expect(String(response.body)).toContain(reason);
 });

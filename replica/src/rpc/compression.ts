@@ -44,10 +44,16 @@ export function messageOf(
   }
 }
 
-/**
- * Replaces a compressed envelope by one with the result of `messageOf`, so that connect-es does not decompress it again.
- * A unary request of Connect has no envelope and is not changed: connect-es chooses by its headers, before the body arrives.
- */
+/** The compression of a unary request of Connect, which has no envelope. Undefined for an unknown encoding. */
+export function bodyCompressionOf(
+  { headers }: Pick<NodeRequest, "headers">,
+  limits: RpcLimits,
+): Compression | undefined {
+  if (encodingHeaderOf(headers["content-type"] ?? "") !== "content-encoding") return undefined;
+  return requestCompressions(limits).find(({ name }) => name === headers["content-encoding"]);
+}
+
+/** Replaces a compressed envelope by one with the result of `messageOf`, so that connect-es does not decompress it again. */
 export function withPlainEnvelope(
   body: Buffer,
   message: Uint8Array,

@@ -6,6 +6,7 @@ import {
   createContextValues,
 } from "@connectrpc/connect";
 import {
+  type Compression,
   createAsyncIterable,
   type UniversalHandler,
   type UniversalServerRequest,
@@ -26,6 +27,7 @@ import { callKey, connectErrorFromThrown } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import type { ClientApi } from "./client-api.ts";
 import {
+  bodyCompressionOf,
   isCompressed,
   isOneMessage,
   messageOf,
@@ -285,22 +287,37 @@ class Exchange {
     const isJsonWrite =
       writesKeys(this.route.name) && /json/i.test(this.request.headers["content-type"] ?? "");
     const isChecked = isJsonWrite || (isCompressed(this.request) && !this.route.isConversation);
-    return { ...universal, body: isChecked ? this.#checkedBody(isJsonWrite) : this.#boundedBody() };
+    if (!isChecked) return { ...universal, body: this.#boundedBody() };
+    const compression = bodyCompressionOf(this.request, limits);
+    if (compression) {
+      // connect-es gets the plain message. It reads these headers before the body arrives.
+      universal.header.delete("content-encoding");
+      universal.header.delete("content-length");
+    }
+    return { ...universal, body: this.#checkedBody(isJsonWrite, compression) };
   }
 
-  async *#checkedBody(isJsonWrite: boolean): AsyncGenerator<Uint8Array> {
+  async *#checkedBody(
+    isJsonWrite: boolean,
+    compression: Compression | undefined,
+  ): AsyncGenerator<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for await (const chunk of this.#boundedBody()) chunks.push(chunk);
-    const checked = this.#check(Buffer.concat(chunks), isJsonWrite);
-    if (checked instanceof ReplicaError) throw this.#connectError(checked);
-    yield checked;
+    const body = Buffer.concat(chunks);
+    const message = this.#check(body, isJsonWrite);
+    if (message instanceof ReplicaError) throw this.#connectError(message);
+    // Without a message, `decompress` or connect-es says what is wrong with the body.
+    if (compression)
+      yield message ?? (await compression.decompress(body, this.#options.limits.requestMaxBytes));
+    else yield message ? withPlainEnvelope(body, message, this.request) : body;
   }
 
-  /** Returns the body for connect-es, or the refusal. */
-  #check(body: Buffer, isJsonWrite: boolean): Buffer | ReplicaError {
+  /** Returns the result of `messageOf`, or the refusal. */
+  #check(body: Buffer, isJsonWrite: boolean): Uint8Array | undefined | ReplicaError {
     const { admission, limits } = this.#options;
+    const isCutOff = body.length < (contentLength(this.request) ?? 0);
     // connect-es ignores the header of a second message, and would run the first one unchecked.
-    if (isJsonWrite && !isOneMessage(body, this.request))
+    if (isCutOff || (isJsonWrite && !isOneMessage(body, this.request)))
       return invalidField("body", "must be one whole message");
     // Decompression blocks the event loop, so a request that may not fit is refused before it.
     const refusal = isCompressed(this.request) ? admission.checkRoom(limits.requestMaxBytes) : undefined;
@@ -310,10 +327,8 @@ class Exchange {
       const problem = this.#admitted?.reserve(message?.length ?? limits.requestMaxBytes);
       if (problem) return problem;
     }
-    // connect-es says what is wrong with the body.
-    if (message === undefined) return body;
-    const problem = isJsonWrite ? checkJsonWrite(this.route.name, message) : undefined;
-    return problem ?? withPlainEnvelope(body, message, this.request);
+    const problem = isJsonWrite && message ? checkJsonWrite(this.route.name, message) : undefined;
+    return problem ?? message;
   }
 
   async *#boundedBody(): AsyncGenerator<Uint8Array> {
