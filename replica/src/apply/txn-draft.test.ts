@@ -1,6 +1,7 @@
 import { CountedTexts } from "@rstore/proto/testing/counted-texts";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as bytes from "../mvcc/bytes.ts";
+import { rangeDefaults } from "../runtime/range-defaults.ts";
 import { TestMember } from "./testing/test-member.ts";
 import { applyTxn } from "./txn.ts";
 import { TxnDraft } from "./txn-draft.ts";
@@ -39,18 +40,11 @@ test("a transaction that joins the queue of a lock reads the queue once", () => 
   } as const;
   store.put({ ...put, key: Buffer.from("lock/b") });
   const holder = {
-    type: "range",
+    ...rangeDefaults,
     start: Buffer.from("lock/"),
     end: Buffer.from("lock0"),
-    revision: undefined,
     sort: { by: "create", descending: false },
     limit: 1,
-    keysOnly: false,
-    countOnly: false,
-    minModRevision: 0n,
-    maxModRevision: 0n,
-    minCreateRevision: 0n,
-    maxCreateRevision: 0n,
   } as const;
   const live = vi.spyOn(store, "live");
   const success = [{ ...put, key: Buffer.from("lock/a") }, holder];

@@ -5,6 +5,7 @@ import { bytesFromText, compareBytes, keyAfter, textFromBytes } from "../mvcc/by
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { RangeQuery, RangeStep } from "../mvcc/types.ts";
+import { rangeDefaults } from "../runtime/range-defaults.ts";
 import type { StateReads } from "../runtime/replica-api.ts";
 import { Answers } from "./answers.ts";
 import { RangeCounts } from "./range-counts.ts";
@@ -39,10 +40,8 @@ function readPage(
   };
   return new Answers(MEMORY_BYTES).read(queues, { deadlineMs: Number.POSITIVE_INFINITY }, (answer) => {
     const reader: RangeReader = { state, counts, answer };
-    const sort = { by: "key", descending: false } as const;
-    const select = { minModRevision: 0n, maxModRevision: 0n, minCreateRevision: 0n, maxCreateRevision: 0n };
-    const range = { start, end: NO_BYTES, limit: PAGE, keysOnly: true, countOnly: false, sort, ...select };
-    return readRange(reader, { type: "range", revision, ...range, ...options });
+    const range = { ...rangeDefaults, start, end: NO_BYTES, revision, limit: PAGE, keysOnly: true };
+    return readRange(reader, { ...range, ...options });
   });
 }
 
