@@ -32,6 +32,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "No program is known that sends them. Each may have a call of its own.",
   },
   {
+    call: 'JSON: text after the request, a body of only spaces, or an integer as `"1.0"`',
+    etcd: "accepts them",
+    rstore: "`InvalidArgument`",
+    reason: "After a misplaced brace, the ignored text could be a part of the request, such as its lease.",
+  },
+  {
     call: "JSON over a WebSocket, such as `ws://…/v3/watch`",
     etcd: "serves it",
     rstore: "status 405",
