@@ -46,6 +46,18 @@ test("a delete that takes several turns is no damage, also after a restart", () 
   expect(passOver(backend)).toMatchObject({ kind: "passed" });
 });
 
+test("a pass ends although keys are written faster than it reads", () => {
+  const store = new Store(written().backend);
+  let steps = 0;
+  let step = store.crossCheck.step(() => true);
+  for (; step.kind === "continues" && steps < 500; steps++) {
+    const ascending = [0, 1].map((at) => bytesFromText(`a/${1000 + steps}/${at}`));
+    for (const key of [a, ...ascending]) store.put({ key, value: key, lease: 0n, ...plain });
+    step = store.crossCheck.step(() => true);
+  }
+  expect(step).toEqual({ kind: "passed" });
+});
+
 test("each pass counts the keys again (B7)", () => {
   const store = new Store(written().backend);
   store.compact(store.revision);

@@ -1,7 +1,8 @@
-import { compareBytes, NO_BYTES } from "./bytes.ts";
+import { NO_BYTES } from "./bytes.ts";
 import type { KeyState, Revision } from "./history.ts";
 import type { HistoryRecords } from "./history-records.ts";
 import { decodeEventState, decodeRevKey, decodeState, eventKey } from "./records.ts";
+import { TableWalk } from "./table-walk.ts";
 
 const tables = ["cur", "idx", "rev"] as const;
 /** Limits of `checkNewest`, which blocks the event loop and may read from a cold disk. */
@@ -27,7 +28,7 @@ export class CrossCheck {
   readonly #records: HistoryRecords;
   readonly #counters: () => StoreCounters;
   #table = 0;
-  #start: Uint8Array = NO_BYTES;
+  #walk: TableWalk | undefined;
   /** The revision at which this pass began, and how many of the keys that existed then it has not found yet. */
   #pass: { readonly revision: number; unseenKeys: number } | undefined;
 
@@ -43,11 +44,9 @@ export class CrossCheck {
     let records = 0;
     for (; this.#table < tables.length; this.#table++) {
       const table = tables[this.#table]!;
-      for (const [key, record] of this.#records.overlay.scan(table, { start: this.#start, end: undefined })) {
-        if (records > 0 && isSpent(records)) {
-          this.#start = key;
-          return { kind: "continues" };
-        }
+      this.#walk ??= new TableWalk(table, (_, range) => this.#records.overlay.scan(table, range));
+      for (const [key, record] of this.#walk.rest()) {
+        if (records > 0 && isSpent(records)) return { kind: "continues" };
         records++;
         const what =
           table === "rev"
@@ -55,7 +54,7 @@ export class CrossCheck {
             : this.#checkState(decodeState(record));
         if (what !== undefined) return { kind: "damaged", what };
       }
-      this.#start = NO_BYTES;
+      this.#walk = undefined;
     }
     this.#table = 0;
     this.#pass = undefined;
@@ -81,7 +80,7 @@ export class CrossCheck {
 
   /** Must be called before a key is deleted, because the pass may not have reached it yet. */
   deleting(key: Uint8Array, state: KeyState): void {
-    if (tables[this.#table] === "cur" && compareBytes(key, this.#start) >= 0) this.#count(state);
+    if (this.#walk?.table === "cur" && !this.#walk.hasPassed(key)) this.#count(state);
   }
 
   #count({ deleted, create }: KeyState): void {

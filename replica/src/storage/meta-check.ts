@@ -1,25 +1,32 @@
 import { textFromBytes } from "../mvcc/bytes.ts";
+import { type TableScan, TableWalk } from "../mvcc/table-walk.ts";
 import type { KvReader, KvWrite } from "./kv-backend.types.ts";
 import { readSum, summandOf, sumWrite } from "./meta-sum.ts";
 import type { ScrubLimits } from "./types.ts";
 
 /** Reads verify checksums and throw on damage. */
 interface CheckedStore extends Pick<KvReader, "get"> {
-  scanWithLookups(table: "meta", start: Uint8Array): Iterable<readonly [Uint8Array, Uint8Array]>;
+  readonly scanWithLookups: TableScan;
   count(table: "meta"): number;
   damaged(what: string): Error;
 }
 
-/** Where a pass continues, and the number and sum of the records before that key. */
+/** Where a pass continues, and the number and sum of the records that it has passed. */
 interface Pass {
-  start: Uint8Array;
+  readonly walk: TableWalk;
   records: number;
   sum: number;
 }
 
 const OUTDATED = "meta has outdated records, as after a write that the disk has lost";
 
-const newPass = (): Pass => ({ start: new Uint8Array(), records: 0, sum: 0 });
+function newPass(store: CheckedStore): Pass {
+  return {
+    walk: new TableWalk("meta", (table, range) => store.scanWithLookups(table, range)),
+    records: 0,
+    sum: 0,
+  };
+}
 
 /**
  * Checks that the table `meta` has all its records, that none is outdated, and that a lookup finds each. A damaged page can
@@ -30,12 +37,13 @@ const newPass = (): Pass => ({ start: new Uint8Array(), records: 0, sum: 0 });
  */
 export class MetaCheck {
   readonly #store: CheckedStore;
-  #pass = newPass();
+  #pass: Pass;
   /** The sum that the table must have. If none is stored, the first complete pass sets it. */
   #sum: number | undefined;
 
   constructor(store: CheckedStore) {
     this.#store = store;
+    this.#pass = newPass(store);
   }
 
   /** Returns whether this step has completed a pass. */
@@ -43,17 +51,14 @@ export class MetaCheck {
     const [store, pass] = [this.#store, this.#pass];
     this.#sum ??= this.#storedSum();
     let [records, bytes] = [0, 0];
-    for (const [key, value] of store.scanWithLookups("meta", pass.start)) {
-      if (records >= maxRecords || bytes >= maxBytes) {
-        pass.start = key;
-        return false;
-      }
+    for (const [key, value] of pass.walk.rest()) {
+      if (records >= maxRecords || bytes >= maxBytes) return false;
       records++;
       bytes += key.byteLength + value.byteLength;
       pass.records++;
       pass.sum = (pass.sum + summandOf(key, value)) >>> 0;
     }
-    this.#pass = newPass();
+    this.#pass = newPass(store);
     const expected = store.count("meta");
     if (pass.records !== expected)
       throw store.damaged(`meta has ${pass.records} records instead of ${expected}`);
@@ -87,7 +92,7 @@ export class MetaCheck {
     const change = summandOf(key, value) - summandOf(key, before);
     if (this.#sum !== undefined) this.#sum = (this.#sum + change) >>> 0;
     const pass = this.#pass;
-    if (Buffer.compare(key, pass.start) >= 0) return;
+    if (!pass.walk.hasPassed(key)) return;
     pass.records += Number(value !== undefined) - Number(before !== undefined);
     pass.sum = (pass.sum + change) >>> 0;
   }

@@ -1,3 +1,4 @@
+import { type TableScan, TableWalk } from "../mvcc/table-walk.ts";
 import type { Table } from "./kv-backend.types.ts";
 import type { ScrubLimits, ScrubProgress } from "./types.ts";
 
@@ -8,31 +9,29 @@ const order: readonly Table[] = ["meta", "cur", "idx", "rev"];
  * damage.
  */
 export class Scrub {
-  readonly #scan: (table: Table, start: Uint8Array) => Iterable<readonly [Uint8Array, Uint8Array]>;
+  readonly #scan: TableScan;
   #table = 0;
-  #start: Uint8Array = new Uint8Array();
+  #walk: TableWalk | undefined;
 
-  constructor(scan: (table: Table, start: Uint8Array) => Iterable<readonly [Uint8Array, Uint8Array]>) {
+  constructor(scan: TableScan) {
     this.#scan = scan;
   }
 
   restart(): void {
     this.#table = 0;
-    this.#start = new Uint8Array();
+    this.#walk = undefined;
   }
 
   step({ maxRecords, maxBytes }: ScrubLimits): ScrubProgress {
     let records = 0;
     let bytes = 0;
-    for (const [key, value] of this.#scan(order[this.#table]!, this.#start)) {
-      if (records >= maxRecords || bytes >= maxBytes) {
-        this.#start = key;
-        return { records, bytes, passed: false };
-      }
+    this.#walk ??= new TableWalk(order[this.#table]!, this.#scan);
+    for (const [key, value] of this.#walk.rest()) {
+      if (records >= maxRecords || bytes >= maxBytes) return { records, bytes, passed: false };
       records++;
       bytes += key.byteLength + value.byteLength;
     }
-    this.#start = new Uint8Array();
+    this.#walk = undefined;
     this.#table = (this.#table + 1) % order.length;
     return { records, bytes, passed: this.#table === 0 };
   }

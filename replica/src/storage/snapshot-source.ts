@@ -145,7 +145,7 @@ export class LocalSnapshots implements SnapshotSource {
   async #verify(environment: Environment): Promise<void> {
     const store = new StoreBackend(environment, { onScrubbed: () => undefined });
     // Lookups are not needed, because `#verifyCopy` checks the branch pages.
-    const scrub = new Scrub((table, start) => store.scan(table, { start, end: undefined }));
+    const scrub = new Scrub((table, range) => store.scan(table, range));
     while (!scrub.step(verifiedAtOnce).passed) await this.#pause();
   }
 

@@ -161,6 +161,22 @@ describe("scrub", () => {
     expect(records).toBe(500);
     expect(steps).toBeGreaterThan(5);
   });
+
+  it.each(["meta", "cur", "idx", "rev"] as const)(
+    "ends its pass although %s grows faster than it reads",
+    async (table) => {
+      const { store } = directory;
+      const bounds = { maxRecords: 4, maxBytes: 1e6 };
+      if (table !== "rev") await store.commit([put("z", "v", table)]);
+      const passed = { scrub: false, meta: false };
+      for (let step = 10; step < 25; step++) {
+        await store.commit(Array.from({ length: 6 }, (_, at) => put(`k${step}/${at}`, "v", table)));
+        passed.scrub ||= store.scrubStep(bounds).passed;
+        passed.meta ||= store.checkMetaStep(bounds);
+      }
+      expect(passed).toEqual({ scrub: true, meta: true });
+    },
+  );
 });
 
 describe("faults", () => {

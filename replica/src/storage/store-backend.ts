@@ -29,7 +29,7 @@ export class StoreBackend implements DurableStore {
   #environment: Environment;
   #lastCommit: Promise<void> = Promise.resolve();
   #hasFreeList: Environment | undefined;
-  readonly #scrub = new Scrub((table, start) => this.scanWithLookups(table, start));
+  readonly #scrub = new Scrub((table, range) => this.scanWithLookups(table, range));
   #metaCheck = new MetaCheck(this);
   /** Stays set after a commit has failed, because its writes may still appear. */
   #isCommitting = false;
@@ -105,8 +105,8 @@ export class StoreBackend implements DurableStore {
   }
 
   /** Also looks up each record. A scan does not compare the keys in branch pages, so it misses a flipped bit there (B7). */
-  *scanWithLookups(table: Table, start: Uint8Array): Generator<readonly [Uint8Array, Uint8Array]> {
-    for (const record of this.scan(table, { start, end: undefined })) {
+  *scanWithLookups(table: Table, range: ScanOptions): Generator<readonly [Uint8Array, Uint8Array]> {
+    for (const record of this.scan(table, range)) {
       if (!this.#stored(table, record[0])) throw this.damaged(`a record of ${table} is not found by its key`);
       yield record;
     }
