@@ -147,8 +147,10 @@ async function isBlank({ layout, machine }: OpenContext, hasSuperblock: boolean)
   if (check.kind === "good") return false;
   if (hasSuperblock) throw corrupt(`the data file is ${check.kind}`);
   const store = await machine.files.stat(layout.storeFile);
-  if (store && store.sizeBytes > 0) throw corrupt(`the data file is ${check.kind}, but store/ has data`);
-  return true;
+  if (!store || store.sizeBytes === 0) return true;
+  if (check.kind !== "missing") throw corrupt(`the data file is ${check.kind}, but store/ has data`);
+  // Without a superblock, nothing tells which of the two folders had the log.
+  throw corrupt("log/ and raft/ are missing or empty, but store/ has data", undefined, "the log");
 }
 
 /**

@@ -208,6 +208,10 @@ describe("log/", () => {
     });
     rmSync(join(folder, "superblock"));
     await expect(openTest(folder, { segmentLog: true })).rejects.toThrow("but store/ has data");
+    // Nothing tells the format now, so the message must not name only the folder of the older one.
+    await expect(openTest(folder, { segmentLog: false })).rejects.toThrow(
+      "the log is damaged: log/ and raft/ are missing or empty, but store/ has data",
+    );
   });
 
   it("is refused when it is an older copy (B2, B10)", async () => {
