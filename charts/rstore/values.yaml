@@ -90,6 +90,7 @@ monitoring:
   labels: {}
   podMonitors:
     enabled: true
+    # With a longer one, RstoreDiskStalled can miss a disk that hangs.
     interval: 15s
     # If it is longer than the interval, the interval is used.
     scrapeTimeout: 10s

@@ -5,6 +5,7 @@ import { promtool } from "@rstore/charts/testing/promtool";
 import { realTiming } from "@rstore/charts/timing";
 import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { describe, expect, it } from "vitest";
+import { parse } from "yaml";
 import { readmeText } from "../../client/src/cli/debug/readme-text.ts";
 import { shippedQueries } from "./panel-queries.ts";
 
@@ -91,6 +92,21 @@ describe("runbooks", () => {
     const file = { groups: [{ name: "runbooks", rules }] };
     const { output } = await promtool(["check", "rules", "rules.yaml"], { "rules.yaml": file });
     expect(output).toContain(`SUCCESS: ${rules.length} rules found`);
+  });
+});
+
+describe.each(["install", "standalone"])("the configuration of Prometheus in %s.md", (name) => {
+  const [block] = /^scrape_configs:\n.*?(?=^```)/ms.exec(read(`guide/${name}.md`))!;
+  const jobs: { scrape_interval?: string; relabel_configs?: object[] }[] = parse(block).scrape_configs;
+
+  it("scrapes as often as the chart, because the default of a minute misses a stalled disk", () => {
+    const { interval } = parse(read("../charts/rstore/values.yaml")).monitoring.podMonitors;
+    for (const job of jobs) expect(job.scrape_interval).toBe(interval);
+  });
+
+  it("adds the label pod, by which dashboards tell processes apart", () => {
+    for (const { relabel_configs = [] } of jobs)
+      expect(relabel_configs).toContainEqual(expect.objectContaining({ target_label: "pod" }));
   });
 });
 

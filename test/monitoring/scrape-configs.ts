@@ -91,7 +91,11 @@ export function guideConfigs(podsFile: string): readonly object[] {
     readonly scrape_configs: readonly { readonly kubernetes_sd_configs: readonly object[] }[];
   };
   const file_sd_configs = [{ files: [podsFile], refresh_interval: "1s" }];
-  return configs.map(({ kubernetes_sd_configs, ...config }) => ({ ...config, file_sd_configs }));
+  return configs.map(({ kubernetes_sd_configs, ...config }) => ({
+    ...config,
+    file_sd_configs,
+    scrape_interval: "1s",
+  }));
 }
 
 function snakeCase({ sourceLabels, targetLabel, ...rest }: Relabeling): object {

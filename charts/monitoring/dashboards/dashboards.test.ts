@@ -79,6 +79,11 @@ describe.each(dashboards)("$title", (spec) => {
   });
 });
 
+it("the panel for the event loop of operators leaves out replicas, which have the same metrics", () => {
+  const panel = dashboards.flatMap(panelsOf).find(({ title }) => title === "Event loop of operators, late");
+  for (const expr of queriesOf(panel!)) expect(expr).toContain('job="rstore-operator"');
+});
+
 describe.skipIf(announced(missingProgram("promtool")))("queries of panels", () => {
   it("are PromQL", async () => {
     const rules = allQueries.map((expr, at) => ({

@@ -2,7 +2,7 @@ import type { DashboardSpec } from "./dashboard-spec.ts";
 import type { PanelSpec, RowSpec } from "./panel-spec.ts";
 import { timeSeries, worseFrom } from "./panels.ts";
 import { one, quantiles } from "./queries.ts";
-import { ofProcesses, processVariables, window } from "./variables.ts";
+import { ofOperators, ofProcesses, processVariables, window } from "./variables.ts";
 
 const none = "No process is scraped.";
 const replicasOnly = "No replica is chosen; operators don't measure it.";
@@ -61,7 +61,7 @@ function loop(): RowSpec {
         noData: "No operator is chosen; replicas have the histogram beside.",
         unit: "s",
         queries: [50, 99].map((percent) => ({
-          expr: `nodejs_eventloop_lag_p${percent}_seconds{${ofProcesses}}`,
+          expr: `nodejs_eventloop_lag_p${percent}_seconds{${ofOperators},pod=~"$pod"}`,
           legend: `{{pod}} p${percent}`,
         })),
       }),
