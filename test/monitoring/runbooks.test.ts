@@ -71,6 +71,13 @@ describe("runbooks", () => {
     }
   });
 
+  it("ask to check each export through `kubectl exec`, which can cut it off without an error", () => {
+    for (const { name, text } of [...documents, { name: "backup", text: read("guide/backup.md") }]) {
+      for (const [steps] of text.matchAll(/kubectl exec \S+ -- rstore export .*\n.*/g))
+        expect(steps, name).toMatch(/rstore import --dry-run|#check-an-export/);
+    }
+  });
+
   it("use the name of the operator's Deployment in the chart", () => {
     for (const { text } of documents) {
       const named = [...text.matchAll(/\b(?:deploy|deployment)\/([\w-]+)/g)].map(([, name]) => name);
