@@ -66,6 +66,25 @@ test("renewals succeed while the queues are full", async () => {
   expect(renewals.map(({ failed }) => failed)).toEqual([0, 0]);
 });
 
+test("one slow batch before an overload does not make all later ones late", async () => {
+  const speed = { ...SLOW, bytesPerMs: 500 };
+  const cluster = new SlowCluster(speed);
+  cluster.callers(1, "leader", putOf(1_000_000));
+  await cluster.run(limits.tickMs);
+  speed.bytesPerMs = SLOW.bytesPerMs;
+  const bulk = cluster.callers(200, "leader", putOf(250_000), 2000);
+  await cluster.run(RUN_MS);
+  expect((bulk.answered * 250_000) / (SLOW.bytesPerMs * RUN_MS)).toBeGreaterThan(0.7);
+});
+
+test("renewals stay in time during an overload with slow flushes and long timeouts", async () => {
+  const cluster = new SlowCluster({ ...SLOW, delayMs: 1700 });
+  cluster.callers(200, "leader", putOf(250_000), 60_000);
+  const renewals = cluster.callers(1, "leader", renewal);
+  await cluster.run(RUN_MS);
+  expect(renewals.slowestMs).toBeLessThan(3333);
+});
+
 test("the window grows although each flush takes a second", async () => {
   const cluster = new SlowCluster({ bytesPerMs: 100_000, delayMs: 1000 });
   const bulk = cluster.callers(30, "leader", putOf(1_000_000));

@@ -27,6 +27,8 @@ export interface WindowPlace {
   readonly lane: WriteLane;
   readonly sizeBytes: number;
   readonly sinceMs: number;
+  /** The latest deadline of its writes. */
+  readonly deadlineMs: number;
   /** Whether no batch of the main lane was in progress before it. */
   readonly isFirst: boolean;
 }
@@ -79,8 +81,15 @@ export class WriteWindow {
     return undefined;
   }
 
-  enter({ lane, sizeBytes }: WriteBatch, nowMs: number): WindowPlace {
-    const place = { lane, sizeBytes, sinceMs: nowMs, isFirst: this.#lanes.main.places.size === 0 };
+  enter({ lane, sizeBytes, writes }: WriteBatch, nowMs: number): WindowPlace {
+    const deadlineMs = writes.reduce((latestMs, write) => Math.max(latestMs, write.deadlineMs), nowMs);
+    const place = {
+      lane,
+      sizeBytes,
+      sinceMs: nowMs,
+      deadlineMs,
+      isFirst: this.#lanes.main.places.size === 0,
+    };
     this.#lanes[lane].places.add(place);
     this.#lanes[lane].bytes += sizeBytes;
     return place;
@@ -89,6 +98,8 @@ export class WriteWindow {
   leave(place: WindowPlace, nowMs: number): void {
     // A batch that has failed would have taken at least this long.
     if (place.lane === "main") this.#lastDurationMs = Math.max(this.#lastDurationMs, nowMs - place.sinceMs);
+    // Under load `#unloadedMs` can't be measured again, and a period that is too long would make every batch late.
+    if (nowMs >= place.deadlineMs) this.#unloadedMs /= 2;
     this.#lanes[place.lane].places.delete(place);
     this.#lanes[place.lane].bytes -= place.sizeBytes;
   }
@@ -108,7 +119,8 @@ export class WriteWindow {
   }
 
   #periodMs(): number {
-    return Math.max(this.#parts.limits.writeWindowMs, PERIOD_MIN_TRIPS * this.#unloadedMs);
+    const { writeWindowMs, writeWindowMaxMs } = this.#parts.limits;
+    return Math.max(writeWindowMs, Math.min(PERIOD_MIN_TRIPS * this.#unloadedMs, writeWindowMaxMs));
   }
 
   #hasRoom(nowMs: number): boolean {
