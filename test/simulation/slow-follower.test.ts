@@ -52,7 +52,14 @@ test("a follower catches up although more is written during its snapshot than th
     follower.resume();
     const problems = () => follower.replica!.problems();
     runUntil(cluster, () => problems().join().includes("snapshot"));
-    runUntil(cluster, () => problems().length === 0);
+    runUntil(cluster, () => revisionAt(follower) > 300n);
+    // During this burst the follower loses more than the log usually keeps.
+    for (let writers = 0; writers < 8; writers++) cluster.world.at(2e6, keepWriting(cluster));
+    runUntil(
+      cluster,
+      () => problems().length === 0 || leaderOf(cluster).member!.snapshots.sender.underWay > 0,
+    );
+    expect(problems()).toEqual([]);
     expect(revisionAt(leaderOf(cluster)) - revisionAt(follower)).toBeLessThan(2 * writesPerSecond);
   });
 });

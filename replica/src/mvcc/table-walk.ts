@@ -9,8 +9,8 @@ export type TableScan = (table: Table, options: ScanOptions) => Iterable<StoredR
  * One pass over a table, in steps between which the table changes. It visits every record that exists all the time.
  *
  * New records mostly sort after older ones, and may be added faster than the pass reads. `rev` grows only at its end, so
- * the pass stops after the record that was last at its start. The other tables grow at many places, such as after the
- * versions of a busy key, so they are read backwards. That would be slow for `rev`, which is large and needs read-ahead.
+ * the pass stops after the record that was last at its start. The other tables grow at many places, such as under a
+ * prefix of numbered keys, so they are read backwards. That would be slow for `rev`, which is large and needs read-ahead.
  */
 export class TableWalk {
   readonly table: Table;

@@ -118,7 +118,7 @@ export class Housekeeping {
     if (retained < through || log.bytesAfter(through) > bytes)
       through = retained < durable ? retained : durable;
     const maxBytes = config.logPinnedMaxBytes;
-    for (const pinned of snapshotSender.pinnedIndexes(bytes)) {
+    for (const pinned of snapshotSender.pinnedIndexes(Math.max(bytes, disk.report.growthBytes))) {
       if (pinned >= through || pinned + 1n < log.firstIndex()) continue;
       if (log.bytesAfter(pinned) <= maxBytes) through = pinned;
       else logger.record("snapshot.outdated", { index: pinned, maxBytes });

@@ -24,7 +24,8 @@ export class MemberSnapshots {
       offer: (offer) => transport.offerSnapshot(offer),
       term: () => member.node.term,
       durableApplied: () => member.machine.durableAppliedIndex,
-      acknowledged: (peer) => member.acknowledgedIndex(peer),
+      acknowledged: (peer) => member.progressOf(peer)?.match,
+      isActive: (peer) => member.progressOf(peer)?.recentActive ?? false,
       sent: (peer, ok) => member.loop.run(() => member.node.snapshotSent(peer, ok)),
     });
     this.receiver = new SnapshotReceiver({

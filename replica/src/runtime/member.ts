@@ -2,6 +2,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { TRANSACTIONS_VERSION } from "../apply/cluster-version.ts";
 import { describeStatus } from "../raft/describe.ts";
 import { RawNode } from "../raft/raw-node.ts";
+import type { MemberStatus } from "../raft/status.ts";
 import {
   type Entry,
   type IndexedConfiguration,
@@ -206,9 +207,9 @@ export class Member {
     return this.#softState.role;
   }
 
-  /** As leader: the index up to which a member has acknowledged the log as durable. */
-  acknowledgedIndex(peer: MemberId): bigint | undefined {
-    return this.isLeader ? this.node.status().members.find(({ id }) => id === peer)?.match : undefined;
+  /** As leader: how far the log is replicated to a member. */
+  progressOf(peer: MemberId): MemberStatus | undefined {
+    return this.isLeader ? this.node.status().members.find(({ id }) => id === peer) : undefined;
   }
 
   get isLeader(): boolean {

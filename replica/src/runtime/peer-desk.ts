@@ -82,7 +82,7 @@ export class PeerDesk implements PeerHandler {
       clusterId: clusterId ?? 0n,
       unfit: ({ from }) => this.#unfit(from, hello),
       removedIndex: (peer) => member?.machine.applier.members.removedIndex(peer),
-      acknowledgedIndex: (peer) => member?.acknowledgedIndex(peer),
+      acknowledgedIndex: (peer) => member?.progressOf(peer)?.match,
     });
     if (refusal !== undefined) return refusal;
     const caller = { memberId: hello.from, peerUrl: hello.peerUrl };

@@ -26,6 +26,7 @@ let nowMs: number;
 let finishCopy: (index: bigint) => void;
 let acknowledged: bigint;
 let durableApplied: bigint;
+let isActive: boolean;
 let copies: number;
 let current: SnapshotDescription | undefined;
 let metrics: RuntimeMetrics;
@@ -35,6 +36,7 @@ beforeEach(() => {
   metrics = createInstruments(runtimeCounted);
   nowMs = 0;
   copies = 0;
+  isActive = false;
   durableApplied = 100n;
   acknowledged = 0n;
   current = undefined;
@@ -69,6 +71,7 @@ beforeEach(() => {
     term: () => 1n,
     durableApplied: () => durableApplied,
     acknowledged: () => acknowledged,
+    isActive: () => isActive,
     sent: () => {},
     failed: (error) => {
       throw error;
@@ -147,7 +150,17 @@ test("no log is kept for a follower that falls further behind after its snapshot
   expect(sender.pinnedIndexes(10)).toEqual([]);
 });
 
-test("a follower that never acknowledges the snapshot keeps the log for a limited time", async () => {
+test("the log is kept during a long installation, while the follower answers heartbeats", async () => {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  sender.fetched(2n, true);
+  isActive = true;
+  nowMs = 2 * limits.snapshotStalledMs;
+  sender.tick();
+  expect(sender.pinnedIndexes(0)).toEqual([105n]);
+});
+
+test("a silent follower that never acknowledges the snapshot keeps the log for a limited time", async () => {
   await made();
   sender.offer(offerTo(2n, 105n));
   sender.fetched(2n, true);

@@ -17,6 +17,8 @@ interface SnapshotSenderParts extends CatchUpParts {
   readonly metrics: RuntimeMetrics;
   readonly offer: (offer: SnapshotOffer) => void;
   readonly term: () => bigint;
+  /** As leader: whether a member answers heartbeats. */
+  readonly isActive: (peer: MemberId) => boolean;
   /** Notifies the core that a transfer has succeeded or failed. */
   readonly sent: (peer: MemberId, ok: boolean) => void;
   readonly failed: (error: unknown) => void;
@@ -51,7 +53,10 @@ export class SnapshotSender {
    * Followers whose transfer has ended, with its time. They install the snapshot, or continue an interrupted transfer
    * after the next offer.
    */
-  readonly #awaited = new Map<MemberId, { readonly index: bigint; readonly sinceMs: number }>();
+  readonly #awaited = new Map<
+    MemberId,
+    { readonly index: bigint; readonly isFetched: boolean; sinceMs: number }
+  >();
 
   constructor(parts: SnapshotSenderParts) {
     this.#parts = parts;
@@ -172,7 +177,7 @@ export class SnapshotSender {
     const { source, clock, sent } = this.#parts;
     this.#offered.delete(peer);
     const index = source.current()?.snapshot.index;
-    if (index !== undefined) this.#awaited.set(peer, { index, sinceMs: clock.nowMs() });
+    if (index !== undefined) this.#awaited.set(peer, { index, isFetched: ok, sinceMs: clock.nowMs() });
     sent(peer, ok);
   }
 
@@ -196,16 +201,23 @@ export class SnapshotSender {
       logger.record("snapshot.send.failed", { peer: formatId(peer), reason: "no-progress" });
       this.#ended(peer, false);
     }
-    for (const [peer, { index, sinceMs }] of this.#awaited) {
-      const done = (acknowledged(peer) ?? 0n) >= index;
-      if (done) this.#catchUps.installed(peer, index);
-      if (done || nowMs - sinceMs >= limits.snapshotStalledMs) this.#awaited.delete(peer);
-    }
+    this.#checkAwaited(nowMs);
     const current = source.current();
     if (current === undefined || this.#makingFrom !== undefined || this.#offered.size > 0) return;
     if (current.snapshot.index + 1n >= log.firstIndex()) return;
     log.offerSnapshot(undefined);
     source.discard().catch(failed);
+  }
+
+  #checkAwaited(nowMs: number): void {
+    const { limits, acknowledged, isActive } = this.#parts;
+    for (const [peer, awaited] of this.#awaited) {
+      const isInstalled = (acknowledged(peer) ?? 0n) >= awaited.index;
+      if (isInstalled) this.#catchUps.installed(peer, awaited.index);
+      // A large snapshot takes long to install, and heartbeats are the only sign of it.
+      if (awaited.isFetched && isActive(peer)) awaited.sinceMs = nowMs;
+      if (isInstalled || nowMs - awaited.sinceMs >= limits.snapshotStalledMs) this.#awaited.delete(peer);
+    }
   }
 
   /** The number of followers that were offered a snapshot and have not read all of it. */
