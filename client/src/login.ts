@@ -1,5 +1,6 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { messageOf } from "@rstore/proto/words/is-error";
+import { REQUEST_HEADERS_MAX_BYTES } from "@rstore/proto/words/limits";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
@@ -21,8 +22,6 @@ import type { Auth } from "./types.ts";
 /** A function that returns tokens is called again after this time, because Kubernetes replaces the mounted file. */
 const tokenMaxAgeMs = 60_000;
 const loginTimeoutMs = 5_000;
-/** A replica's limit for all headers of a request. */
-const headersMaxBytes = 16 * 1024;
 /** Common proxies limit a header to about this size by default. */
 const tokenUsualMaxBytes = 8_000;
 
@@ -138,8 +137,8 @@ async function logInWith(auth: Auth): Promise<LogIn> {
 /** Both transports throw for a character that a header can't have, and the error of `fetch` shows the token. */
 function checkedToken(text: string): string {
   const token = text.trim();
-  if (token.length > headersMaxBytes) {
-    const message = `the token has ${token.length} bytes, and a replica accepts ${headersMaxBytes} for all headers: use a token with fewer claims`;
+  if (token.length > REQUEST_HEADERS_MAX_BYTES) {
+    const message = `the token has ${token.length} bytes, and a replica accepts ${REQUEST_HEADERS_MAX_BYTES} for all headers: use a token with fewer claims`;
     throw new AttemptError("unauthenticated", message, { applied: "no" });
   }
   if (/^[\t\x20-\x7e\x80-\xff]*$/.test(token)) return token;

@@ -1,3 +1,4 @@
+import { TXN_RESULT_MAX_BYTES } from "@rstore/proto/words/limits";
 import type { AttemptError } from "./attempt-error.ts";
 import { withoutOutcome, withTimeoutText } from "./error-texts.ts";
 import { type ErrorFacts, type Reason, RstoreError } from "./errors.ts";
@@ -49,12 +50,9 @@ export function passes({ reason, facts }: Pick<AttemptError, "reason" | "facts">
   return passing.has(reason) && !lastingLimits.has(facts.subject) && facts.subject !== forgottenAnswer;
 }
 
-/** The limit of one transaction's result. It is the same in all clusters. */
-const txnResultMaxBytes = 4n * 1024n * 1024n;
-
 /** Whether a transaction got a lower limit than usual, because others in its log entry returned much. */
 function lacksSharedRoom({ subject, limit = 0n }: ErrorFacts): boolean {
-  return subject === "txn_result_max_bytes" && limit < txnResultMaxBytes;
+  return subject === "txn_result_max_bytes" && limit < TXN_RESULT_MAX_BYTES;
 }
 
 /** The subject of the error for a write whose sequence number the session has forgotten. */

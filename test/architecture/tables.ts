@@ -15,7 +15,12 @@ export interface Folder {
 }
 
 /** The messages between programs, and the names in them. */
-const contract = ["proto/src/gen", "proto/src/words", "proto/src/words/shortened.ts"];
+const contract = [
+  "proto/src/gen",
+  "proto/src/words",
+  "proto/src/words/limits.ts",
+  "proto/src/words/shortened.ts",
+];
 const base = ["replica/src/assert.ts", "replica/src/prefix-end.ts"];
 const boundary = [
   ...base,
@@ -52,8 +57,9 @@ export const folders: readonly Folder[] = [
   // The wire contract is the only code that client, replica and operator share.
   { name: "proto/src/gen", imports: [] },
   { name: "proto/src/words", imports: ["proto/src/gen"] },
+  { name: "proto/src/words/limits.ts", imports: [], pure: true },
   { name: "proto/src/words/shortened.ts", imports: [], pure: true },
-  { name: "proto/src/http2", imports: [] },
+  { name: "proto/src/http2", imports: ["proto/src/words/limits.ts"] },
   { name: "proto/src/program", imports: ["proto/src/words/shortened.ts"] },
   { name: "proto/src/certificates", imports: [] },
   // The encoding of changes in backups. Replicas write it, the command line reads it.
@@ -94,7 +100,12 @@ export const folders: readonly Folder[] = [
   },
   // Its tests derive random schedules from a seed.
   { name: "replica/src/raft", imports: [...base, "proto/testing/seeded-random.ts"], pure: true },
-  { name: "replica/src/mvcc", imports: base, types: ["replica/src/storage"], pure: true },
+  {
+    name: "replica/src/mvcc",
+    imports: [...base, "proto/src/words/limits.ts"],
+    types: ["replica/src/storage"],
+    pure: true,
+  },
   { name: "replica/src/watch", imports: [...base, "replica/src/mvcc"], pure: true },
   // The rules of access control. They judge the operations of apply, which asks them.
   {

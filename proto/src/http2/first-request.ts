@@ -1,11 +1,10 @@
 import type { Duplex } from "node:stream";
+import { REQUEST_HEADERS_MAX_BYTES } from "../words/limits.ts";
 import { requestRules } from "./checked-field.ts";
 import { FrameReader } from "./frame-reader.ts";
 import { frameTypes } from "./frames.ts";
 import { HeaderBlocks } from "./header-blocks.ts";
 import type { HeaderFields } from "./types.ts";
-
-const headersMaxBytes = 16 * 1024;
 
 /**
  * Reads the first request of a connection that is refused afterwards. Everything else is ignored. A connection that breaks
@@ -16,7 +15,7 @@ export function readFirstRequest(
   received: (streamId: number, fields: HeaderFields) => void,
 ): void {
   const reader = new FrameReader({ expectsPreface: true });
-  const blocks = new HeaderBlocks(headersMaxBytes, requestRules);
+  const blocks = new HeaderBlocks(REQUEST_HEADERS_MAX_BYTES, requestRules);
   let isReceived = false;
   socket.on("data", (chunk: Buffer) => {
     if (isReceived) return;

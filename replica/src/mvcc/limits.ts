@@ -3,6 +3,8 @@
  * members and change only with the cluster version.
  */
 
+import { TXN_RESULT_MAX_BYTES } from "@rstore/proto/words/limits";
+
 /** Replicated. The longest key. Records in `cur` and `idx` have the same key, for which LMDB allows 1,978 bytes. */
 export const KEY_MAX_BYTES = 1024;
 
@@ -48,8 +50,8 @@ export const TXN_SCAN_MAX_KEYS = 20_000;
 /** Replicated. So many bytes of a compared value count as another visited key. */
 export const TXN_SCAN_VALUE_BYTES = 4096;
 
-/** Replicated. Most bytes of keys and values that one transaction may return, approximately. */
-export const TXN_RESULT_MAX_BYTES = 4 * 1024 * 1024;
+/** Replicated. Clients share this limit. */
+export { TXN_RESULT_MAX_BYTES };
 
 /**
  * Replicated. Most bytes that all transactions of one entry may return, because its results are in memory until the

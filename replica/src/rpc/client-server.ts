@@ -14,6 +14,7 @@ import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
+import { REQUEST_HEADERS_MAX_BYTES } from "@rstore/proto/words/limits";
 import { guardRequests } from "../guard-requests.ts";
 import { type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
@@ -109,7 +110,6 @@ const healthPollIntervalMs = 500;
 const defaultGraceMs = 10_000;
 /** Calls take milliseconds. A call that takes longer may wait for a missing quorum. */
 const leaveMostMs = 1000;
-const maxHeaderBytes = 16 * 1024;
 /** Callers hold back further streams until others end. The limit on requests is in Admission. */
 const maxConcurrentStreams = 4096;
 const streamWindowBytes = 1024 * 1024;
@@ -298,7 +298,7 @@ class Server {
       requestTimeout: headersTimeoutMs + bodyTimeoutMs,
       keepAliveTimeout: keepAliveTimeoutMs,
       connectionsCheckingInterval: sweepIntervalMs,
-      maxHeaderSize: maxHeaderBytes,
+      maxHeaderSize: REQUEST_HEADERS_MAX_BYTES,
     });
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       if (this.#closing) response.shouldKeepAlive = false;
@@ -329,7 +329,7 @@ class Server {
       fast,
       general: this.#http2,
       limits: {
-        headersMaxBytes: maxHeaderBytes,
+        headersMaxBytes: REQUEST_HEADERS_MAX_BYTES,
         streamsMax: maxConcurrentStreams,
         streamWindowBytes,
         connectionWindowBytes,
@@ -349,7 +349,7 @@ class Server {
       settings: {
         maxConcurrentStreams,
         initialWindowSize: streamWindowBytes,
-        maxHeaderListSize: maxHeaderBytes,
+        maxHeaderListSize: REQUEST_HEADERS_MAX_BYTES,
         enablePush: false,
       },
     });

@@ -6,6 +6,7 @@ import {
   OperationErrorSchema,
   Outcome as WireOutcome,
 } from "@rstore/proto/rstore/v1/kv";
+import { TXN_RESULT_MAX_BYTES } from "@rstore/proto/words/limits";
 import { reasonToWire } from "@rstore/proto/words/wire-reasons";
 import type { AccessProblem, ReplicatedLimit, WriteRefusal } from "../apply/operation.ts";
 import { loginEnded, permissionDenied } from "../runtime/access-errors.ts";
@@ -107,9 +108,6 @@ export function replicaErrorFromUnknown(thrown: unknown): ReplicaError {
   });
 }
 
-/** The limit of one transaction. A refusal names a lower one if earlier transactions of its entry have taken the room. */
-const txnResultMaxBytes = 4 * 1024 * 1024;
-
 const limitAdvice: Record<ReplicatedLimit, string> = {
   txn_delete_max_keys: "delete the keys in several transactions, or outside a transaction",
   txn_scan_max_keys: "compare and read fewer keys in one transaction",
@@ -190,7 +188,7 @@ export function replicaErrorFromRefusal(refusal: WriteRefusal): ReplicaError {
     }
     case "limit": {
       const { subject, limit } = refusal;
-      const isShared = subject === "txn_result_max_bytes" && limit < txnResultMaxBytes;
+      const isShared = subject === "txn_result_max_bytes" && limit < TXN_RESULT_MAX_BYTES;
       const advice = isShared
         ? "other transactions have read much at the same time; try again"
         : limitAdvice[subject];
