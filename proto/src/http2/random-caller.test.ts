@@ -1,5 +1,5 @@
 import { type Duplex, duplexPair } from "node:stream";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { noiseOf, RandomCaller, type RandomRequest } from "../../testing/random-caller.ts";
 import { SeededRandom } from "../../testing/seeded-random.ts";
 import { frameTypes } from "./frames.ts";
@@ -177,6 +177,9 @@ async function replay(sent: readonly Buffer[], random: SeededRandom): Promise<Bu
 }
 
 test("the responses are the same if the same data arrives byte by byte", async () => {
+  // The server confirms the progress of bodies at intervals.
+  const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => clock.mockRestore());
   const random = new SeededRandom(firstSeed);
   const [near, far] = duplexPair();
   serve(far, new SeededRandom(0), [], true);

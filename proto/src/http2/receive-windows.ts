@@ -13,6 +13,9 @@ export interface ReceivingStream {
   readonly wantsMore: boolean;
 }
 
+/** Less than the silence after which the client library sends a ping. */
+const confirmIntervalMs = 200;
+
 /** Flow control for received data (RFC 9113 §5.2). The windows grow as handlers consume the data. */
 export class ReceiveWindows {
   readonly #output: FrameWriter;
@@ -20,6 +23,7 @@ export class ReceiveWindows {
   readonly #connectionBytes: number;
   #windowBytes: number;
   #consumedBytes = 0;
+  #confirmedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     output: FrameWriter,
@@ -52,7 +56,20 @@ export class ReceiveWindows {
 
   consumed(bytes: number): void {
     this.#consumedBytes += bytes;
-    if (this.#consumedBytes < this.#connectionBytes / 2) return;
+    if (this.#consumedBytes >= this.#connectionBytes / 2) this.#grow();
+  }
+
+  /**
+   * Shows the sender of a large body that it is arriving. On a slow link the sender's pings wait behind the body, so it
+   * would take the connection for dead.
+   */
+  confirmProgress(nowMs: number): void {
+    if (this.#consumedBytes === 0 || nowMs - this.#confirmedMs < confirmIntervalMs) return;
+    this.#confirmedMs = nowMs;
+    this.#grow();
+  }
+
+  #grow(): void {
     this.#output.windowUpdate(0, this.#consumedBytes);
     this.#windowBytes += this.#consumedBytes;
     this.#consumedBytes = 0;

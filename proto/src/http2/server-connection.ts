@@ -180,6 +180,8 @@ export class ServerConnection {
       }
     }
     if (isEnd) this.#received(stream);
+    else if (stream.receivedBytes < (stream.expectedBytes ?? 0))
+      this.#windows.confirmProgress(this.#life.heardMs);
   }
 
   #received(stream: ServerStream): void {

@@ -229,3 +229,16 @@ test("a caller that still sends requests when the connection closes receives all
   await expect.poll(() => caller.isEnded).toBe(true);
   expect(caller.answer(1)).toMatchObject({ bytes: 64 * mebibyte, isEnded: true });
 });
+
+test("the server confirms a part of a body, so that a caller on a slow link sees that the connection works", async () => {
+  const caller = (await listen(() => {})).caller();
+  const grown: number[] = [];
+  caller.heard = ({ type, streamId, payload }) => {
+    if (type === frameTypes.windowUpdate && streamId === 0) grown.push(payload.readUInt32BE(0));
+  };
+  caller.begin(mebibyte);
+  caller.frames.headers(0, 1, Buffer.concat([request, encodeHeaders({ "content-length": mebibyte })]));
+  caller.frames.frame(frameTypes.data, 0, 1, Buffer.alloc(1_000));
+  caller.flush();
+  await expect.poll(() => grown).toContain(1_000);
+});
