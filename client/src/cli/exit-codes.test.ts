@@ -47,6 +47,10 @@ it("a revision that is not reached is not reported as a missing majority", () =>
   expect(adviceFrom(new RstoreError("deadline-exceeded", "no answer"))).toMatch(/too busy.* a majority/);
 });
 
+it("the advice for a timeout names a slow link as a cause", () => {
+  expect(adviceFrom(new RstoreError("deadline-exceeded", "no complete answer"))).toContain("link");
+});
+
 it("a timeout after a refused connection is not reported as a missing majority", () => {
   const message =
     "no answer within 2000 ms; an earlier attempt failed: this port requires TLS: use an https URL";

@@ -69,7 +69,7 @@ export function exitCodeFrom(error: unknown): number {
 
 const majorityAdvice = "a majority of the voters must be up: see `rstore health` and `rstore status`.";
 const lateAdvice =
-  "the store is too busy for this --timeout, or lacks a majority of its voters: see `rstore health` and `rstore status`.";
+  "the store is too busy or the link to it too slow for this --timeout, or the store lacks a majority of its voters: see `rstore health` and `rstore status`.";
 
 const authorityAdvice =
   "give the certificate of the authority that issued it: --ca-file ca.crt, or RSTORE_CA_FILE.";
