@@ -36,6 +36,8 @@ export class Connection implements ReplicaConnection {
   readonly #sessions = new Set<Session>();
   /** Streams use a separate connection, so that their data does not delay calls. */
   #streams: Connection | undefined;
+  /** Takes urgent calls while their usual connection has a backlog. */
+  #bypass: Connection | undefined;
   #closeCause: CloseCause | undefined;
 
   /** For `onSilent` see {@link SessionEvents}. */
@@ -47,7 +49,7 @@ export class Connection implements ReplicaConnection {
 
   /** The number of calls in progress. */
   get inflight(): number {
-    let inflight = 0;
+    let inflight = this.#bypass?.inflight ?? 0;
     for (const session of this.#sessions) inflight += session.inflight;
     return inflight;
   }
@@ -82,6 +84,7 @@ export class Connection implements ReplicaConnection {
   /** Fails all calls in progress if the replica does not answer. */
   endSilence(failure: string): void {
     for (const session of this.#sessions) session.endSilence(failure);
+    this.#bypass?.endSilence(failure);
   }
 
   async stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer> {
@@ -105,7 +108,7 @@ export class Connection implements ReplicaConnection {
       if (session === taker) farewell = session.farewell(last);
       else session.destroy(cause.text);
     }
-    await Promise.all([farewell, this.#streams?.close([], cause)]);
+    await Promise.all([farewell, this.#streams?.close([], cause), this.#bypass?.close([], cause)]);
   }
 
   #connect(): Session {
@@ -117,6 +120,7 @@ export class Connection implements ReplicaConnection {
         return this.#late === session;
       },
       onLateOpen: () => this.#adopt(session),
+      openBypass: () => this.#openBypass(),
       onClose: () => {
         if (this.#late === session) this.#late = undefined;
         this.#sessions.delete(session);
@@ -125,6 +129,12 @@ export class Connection implements ReplicaConnection {
     this.#sessions.add(session);
     this.#session = session;
     return session;
+  }
+
+  async #openBypass(): Promise<Session> {
+    if (this.#closeCause !== undefined) throw closedError(this.#closeCause);
+    this.#bypass ??= new Connection(this.url, this.#options, this.#onSilent);
+    return this.#bypass.open();
   }
 
   /** Takes a connection that has opened late, unless a newer one is open. Callers that wait for a newer one retry. */

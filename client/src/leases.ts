@@ -257,7 +257,7 @@ export class Leases {
     };
     try {
       const ids = { leases: leases.map(({ id }) => id) };
-      const options = { ...this.#options({ timeoutMs }), pick, isBackground: true };
+      const options = { ...this.#options({ timeoutMs }), pick, isBackground: true, isUrgent: true };
       return (await this.#calls.unary(LeaseService.method.keepAlive, ids, options)).ttlMs;
     } catch {
       return [];

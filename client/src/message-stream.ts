@@ -24,21 +24,26 @@ const flags = { compressed: 1, end: 2 };
 const messageMaxBytes = 130 * 1024 * 1024;
 const errorMaxBytes = 1024 * 1024;
 
-/** The messages of a server stream. Throws an AttemptError if the stream fails. */
+/**
+ * The messages of a server stream. Throws an AttemptError if the stream fails. `onProgress` is called while a message
+ * arrives in parts, or may be waiting behind the messages of other streams.
+ */
 export async function* streamMessages<I extends DescMessage, O extends DescMessage>(
   endpoint: Endpoint,
   method: DescMethodServerStreaming<I, O>,
   request: MessageInitShape<I>,
   signal: AbortSignal,
   canFailOver: boolean,
+  onProgress: () => void = () => {},
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const body = framed(encode(method.input, create(method.input, request)));
   let mayRepeat = true;
   for (;;) {
-    const options = { requestId: nextRequestId(), signal, canFailOver };
+    const options = { requestId: nextRequestId(), signal, canFailOver, onBacklog: onProgress };
+    const chunks = await open(endpoint, path, body, options);
     let end: Uint8Array | undefined;
-    for await (const { flag, message } of frames(await open(endpoint, path, body, options), endpoint.url)) {
+    for await (const { flag, message } of frames(chunks, endpoint.url, onProgress)) {
       if ((flag & flags.end) !== 0) {
         end = message;
         break;
@@ -91,11 +96,16 @@ interface Frame {
   readonly message: Uint8Array;
 }
 
-async function* frames(chunks: AsyncIterable<Uint8Array>, url: string): AsyncGenerator<Frame> {
+async function* frames(
+  chunks: AsyncIterable<Uint8Array>,
+  url: string,
+  onChunk: () => void,
+): AsyncGenerator<Frame> {
   let pieces: Uint8Array[] = [];
   let length = 0;
   let wanted = headBytes;
   for await (const chunk of chunks) {
+    onChunk();
     pieces.push(chunk);
     length += chunk.length;
     if (length < wanted) continue;

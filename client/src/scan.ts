@@ -13,7 +13,7 @@ import { SameCluster } from "./same-cluster.ts";
 import type { KeyValue, ScanOptions } from "./types.ts";
 import { withinSilence } from "./within-silence.ts";
 
-/** The read moves to another replica after this time without a message. It is longer than a replica waits for a leader. */
+/** The read moves to another replica after this time without data. It is longer than a replica waits for a leader. */
 const silenceFirstMs = 6_000;
 
 /** Reads all keys of a range at one revision. */
@@ -58,7 +58,8 @@ export function scanRange(
       const message = `${attempt.endpoint.url} sends nothing`;
       return new AttemptError("deadline-exceeded", message, { applied: "no" });
     };
-    for await (const response of withinSilence(answers(calls, attempt, range), silenceMaxMs, silent)) {
+    const responses = (onProgress: () => void) => answers(calls, attempt, range, onProgress);
+    for await (const response of withinSilence(responses, silenceMaxMs, silent)) {
       attempt.heard();
       cluster.expect(response.header?.clusterId ?? 0n);
       checkRange(range, response.keyValues);
@@ -81,9 +82,10 @@ async function* answers(
   calls: Calls,
   { endpoint, signal, canFailOver }: StreamAttempt,
   range: RangeRequest,
+  onProgress: () => void,
 ): AsyncGenerator<Answer, void, undefined> {
   try {
-    yield* streamMessages(endpoint, KvService.method.rangeStream, { range }, signal, canFailOver);
+    yield* streamMessages(endpoint, KvService.method.rangeStream, { range }, signal, canFailOver, onProgress);
   } catch (error) {
     if (!(error instanceof AttemptError)) throw error;
     const isFull = error.facts.subject === "range_streams_max_bytes";

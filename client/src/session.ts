@@ -5,6 +5,7 @@ import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
+import { Backlog } from "./backlog.ts";
 import { clientClosed } from "./close-cause.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { noAnswerText } from "./error-texts.ts";
@@ -45,6 +46,8 @@ export interface SessionEvents {
   readonly onLate: () => boolean;
   /** The connection has opened after `onLate`. */
   readonly onLateOpen: () => void;
+  /** Returns another connection to the same address, which carries no large messages. */
+  readonly openBypass: () => Promise<Session>;
   readonly onClose: () => void;
 }
 
@@ -63,7 +66,9 @@ export class Session implements Channel {
   readonly #options: ConnectionOptions;
   readonly #socket: Socket;
   readonly #connection: ClientConnection;
-  readonly #onSilent: () => void;
+  readonly #events: SessionEvents;
+  readonly #backlog = new Backlog((answered) => this.#sendPing(answered));
+  readonly #streams = new Set<StreamOptions>();
   /** Accepts no more calls. */
   #isRetired = false;
   #failure = "the connection was closed";
@@ -74,6 +79,8 @@ export class Session implements Channel {
   #roundTripMs = 0;
   #heard = false;
   #heardMs = 0;
+  /** Reads of the socket in this interval, less the answers to pings. */
+  #dataReads = 0;
   /** A call or ping got no answer in time, and nothing has arrived since it was sent. */
   #doubted = false;
   #pingsMissed = 0;
@@ -85,7 +92,7 @@ export class Session implements Channel {
   constructor(url: string, options: ConnectionOptions, events: SessionEvents) {
     const beganMs = performance.now();
     this.#url = url;
-    this.#onSilent = events.onSilent;
+    this.#events = events;
     this.#options = options;
     const { protocol, host } = new URL(url);
     this.#socket = connectSocket(url, options.tls);
@@ -156,6 +163,14 @@ export class Session implements Channel {
   }
 
   call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    const usual = this.#call(path, body, options);
+    if (options.isUrgent !== true || !this.#backlog.exists) return usual;
+    // The call is sent on both connections, because a new one may be even slower, or may be refused.
+    const bypassing = this.#events.openBypass().then((bypass) => bypass.#call(path, body, options));
+    return Promise.race([usual, bypassing.catch(() => usual)]);
+  }
+
+  #call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     const { serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
@@ -209,6 +224,7 @@ export class Session implements Channel {
     const { requestId, authorization, signal, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
+      this.#streams.add(options);
       const giveUp = () => this.#connection.giveUp(stream);
       const chunks = new PacedChunks((bytes) => this.#connection.consumed(stream, bytes), giveUp);
       const stream = this.#connection.send({
@@ -229,6 +245,7 @@ export class Session implements Channel {
           data: (chunk) => chunks.add(chunk),
           closed: ({ isWhole, mayBeSeen }) => {
             signal.removeEventListener("abort", giveUp);
+            this.#streams.delete(options);
             this.#end();
             const error = isWhole ? undefined : this.#failed(mayBeSeen ? "maybe" : "no");
             if (error !== undefined) reject(error);
@@ -316,12 +333,14 @@ export class Session implements Channel {
 
   #idle(): void {
     if (this.inflight > 0) return;
+    this.#backlog.exists = false;
     if (this.#isRetired) this.#connection.close();
     else this.#socket.unref();
   }
 
   #hear(): void {
     this.#heard = true;
+    this.#dataReads++;
     this.#heardMs = performance.now();
     this.#doubted = false;
   }
@@ -335,6 +354,7 @@ export class Session implements Channel {
   #sendPing(answered: () => void): void {
     const sentMs = performance.now();
     this.#connection.ping(() => {
+      this.#dataReads--;
       this.#roundTripMs = Math.min(this.#roundTripMs, performance.now() - sentMs);
       answered();
     });
@@ -359,7 +379,7 @@ export class Session implements Channel {
 
   #doubt(): void {
     this.#doubted = true;
-    if (this.inflight > 0) this.#onSilent();
+    if (this.inflight > 0) this.#events.onSilent();
   }
 
   /**
@@ -372,13 +392,16 @@ export class Session implements Channel {
       this.#watch = undefined;
       return;
     }
+    const { pingMaxMissed, pingIntervalMs } = this.#options;
+    const roundTripIntervals = Math.floor(this.#roundTripMs / pingIntervalMs);
     if (this.#heard) {
+      if (this.#dataReads > 0) this.#checkBacklog(roundTripIntervals);
+      this.#dataReads = 0;
       this.#heard = false;
       this.#pingsMissed = 0;
       return;
     }
-    const { pingMaxMissed, pingIntervalMs } = this.#options;
-    if (this.#pingsMissed >= pingMaxMissed + Math.floor(this.#roundTripMs / pingIntervalMs)) {
+    if (this.#pingsMissed >= pingMaxMissed + roundTripIntervals) {
       this.destroy("the replica does not answer pings");
       return;
     }
@@ -388,6 +411,12 @@ export class Session implements Channel {
       else this.#doubt();
     }
     this.#pingsMissed++;
+  }
+
+  #checkBacklog(roundTripIntervals: number): void {
+    this.#backlog.check(roundTripIntervals);
+    if (!this.#backlog.exists) return;
+    for (const { onBacklog } of this.#streams) onBacklog?.();
   }
 }
 

@@ -13,6 +13,8 @@ export interface RequestOptions {
   readonly authorization?: string;
   /** Whether the call goes on at another replica if this one has no leader. */
   readonly canFailOver?: boolean;
+  /** The request must not wait behind large requests or responses. It may be sent twice for that. */
+  readonly isUrgent?: boolean | undefined;
   /** Called for each chunk of the response. */
   readonly onChunk?: (() => void) | undefined;
 }
@@ -24,6 +26,8 @@ export interface StreamOptions extends Pick<RequestOptions, "canFailOver"> {
   readonly requestId: string;
   readonly authorization?: string;
   readonly signal: AbortSignal;
+  /** Called from time to time while the response may be waiting behind other data that is arriving. */
+  readonly onBacklog?: (() => void) | undefined;
 }
 
 /** An open connection to a replica. */

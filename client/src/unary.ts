@@ -27,6 +27,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly isRetried?: boolean;
   /** The caller has chosen the leader, and looks for the next one by itself if this one no longer leads. */
   readonly isAtLeader?: boolean;
+  /** The call must not wait behind large requests or responses. It may be sent twice for that. */
+  readonly isUrgent?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   readonly pick: (nowMs: number) => Endpoint;
@@ -116,6 +118,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
           requestId,
           traceParent: sent?.traceParent,
           canFailOver: endpoints.areSeveral && options.only !== true,
+          isUrgent: options.isUrgent,
           onChunk,
         });
       return options.wait?.(endpoint, send) ?? send();

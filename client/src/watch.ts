@@ -29,7 +29,7 @@ import { withinSilence } from "./within-silence.ts";
 
 /** A replica reports the progress of a watch at this interval, unless it may be cut off from changes. */
 const progressIntervalMs = 3_000;
-/** The watch moves to another replica after this time without a message. */
+/** The watch moves to another replica after this time without any part of a message. */
 const silenceMaxMs = 3 * progressIntervalMs;
 /** The number of keys of a state per group. */
 const stateStepKeys = 1_000;
@@ -227,7 +227,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
     };
     position.resume();
     const request = { watches: [target], progressIntervalMs: BigInt(progressIntervalMs) };
-    const responses = streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver);
+    const responses = (onProgress: () => void) =>
+      streamMessages(endpoint, WatchService.method.watch, request, signal, canFailOver, onProgress);
     /** The revision of the member, while the watch waits for a later start. A member reports no progress before that. */
     let behindAt: bigint | undefined;
     let hasAnswered = false;

@@ -1,17 +1,29 @@
 /**
- * Passes values on, but throws if the source takes longer than `silenceMaxMs` for one. Time that the consumer needs
- * does not count.
+ * Passes values on, but throws if the source is silent for `silenceMaxMs`. Time that the consumer needs does not count.
+ * The source calls `onProgress` while a value is on its way, because a large one may take any time on a slow link.
  */
 export async function* withinSilence<T>(
-  source: AsyncGenerator<T, void, undefined>,
+  start: (onProgress: () => void) => AsyncGenerator<T, void, undefined>,
   silenceMaxMs: number,
   error: () => Error,
 ): AsyncGenerator<T, void, undefined> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  /** Undefined while the consumer has the turn. */
+  let fail: (() => void) | undefined;
+  const restart = (): void => {
+    clearTimeout(timer);
+    if (fail !== undefined) timer = setTimeout(fail, silenceMaxMs);
+  };
+  const source = start(restart);
   try {
     for (;;) {
       const silence = Promise.withResolvers<never>();
-      const timer = setTimeout(() => silence.reject(error()), silenceMaxMs);
-      const next = await Promise.race([source.next(), silence.promise]).finally(() => clearTimeout(timer));
+      fail = () => silence.reject(error());
+      restart();
+      const next = await Promise.race([source.next(), silence.promise]).finally(() => {
+        fail = undefined;
+        clearTimeout(timer);
+      });
       if (next.done === true) return;
       yield next.value;
     }

@@ -1,0 +1,26 @@
+/**
+ * Notices that small messages of a connection wait behind large ones, as on a slow link. Data then keeps arriving while
+ * a ping is unanswered. HTTP/2 can't move a message ahead of the bytes that are already in the buffers of TCP.
+ */
+export class Backlog {
+  /** True from a late ping until a ping is answered in time. */
+  exists = false;
+  readonly #ping: (answered: () => void) => void;
+  /** The number of checks since the unanswered ping was sent. Undefined without such a ping. */
+  #checks: number | undefined;
+
+  constructor(ping: (answered: () => void) => void) {
+    this.#ping = ping;
+  }
+
+  /** To be called after each interval in which data has arrived. A ping may take `roundTripChecks` more intervals than one. */
+  check(roundTripChecks: number): void {
+    if (this.#checks === undefined) {
+      this.#checks = 0;
+      this.#ping(() => {
+        this.exists = this.#checks! > roundTripChecks;
+        this.#checks = undefined;
+      });
+    } else if (++this.#checks > roundTripChecks) this.exists = true;
+  }
+}
