@@ -121,15 +121,22 @@ it("checks again after a minute", async () => {
   expect(changes).toHaveLength(2 * length);
 });
 
-it("reports what fails for half a minute, and goes on with the rest", async () => {
+it("reports no progress when a later check of applied rights fails", async () => {
+  await grant(0);
+  failure = new Error("no leader");
+  expect(await grant(61)).toEqual([]);
+});
+
+it("reports a failure as progress, after half a minute as trouble, and goes on with the rest", async () => {
   client.before = (call) => {
     if (call === "apply")
       throw new KubeError("forbidden", "apply ConfigMap web/rstore-ca.demo.shop: forbidden");
   };
   failure = memberRemoved(1n);
-  expect(await grant(0)).toEqual([]);
+  const pending = { level: "progress", reason: "GrantingAccess", isBrief: true };
+  expect(await grant(0)).toMatchObject([pending]);
   failure = undefined;
-  expect(await grant(29)).toEqual([]);
+  expect(await grant(29)).toMatchObject([pending]);
   expect(await grant(30)).toMatchObject([
     {
       reason: "AccessNotGranted",

@@ -18,7 +18,7 @@ import { nameOf, type StoreMemory } from "./store-memories.ts";
 /** New keys of the API server reach the store after this time. */
 const checkEveryMs = 60_000;
 /**
- * Problems are reported after this time. A new leader, or a new store whose cluster version still rises, refuses changes
+ * Problems degrade the store after this time. A new leader, or a new store whose cluster version still rises, refuses changes
  * for a moment.
  */
 const patienceMs = 30_000;
@@ -53,13 +53,21 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
     ...(await publishToClients(parts, memory.authority)),
   ];
   const since = new Map(problems.map((problem) => [problem, before?.problems.get(problem) ?? nowMs]));
-  memory.access = { generation, checkedMs: mustWait ? Number.NEGATIVE_INFINITY : nowMs, problems: since };
+  const isApplied = before?.isApplied === true || (!mustWait && problems.length === 0);
+  const checkedMs = mustWait ? Number.NEGATIVE_INFINITY : nowMs;
+  memory.access = { generation, checkedMs, isApplied, problems: since };
   const lasting = problems.filter((problem) => nowMs - since.get(problem)! >= patienceMs);
-  const findings = lasting.length === 0 ? [] : [findingFrom(lasting)];
+  const pending = isApplied || problems.length === 0 ? [] : [progressFrom(problems)];
+  const findings = lasting.length === 0 ? pending : [troubleFrom(lasting)];
   return { ...input, findings: [...(input.findings ?? []), ...findings] };
 }
 
-function findingFrom(problems: readonly string[]): Finding {
+function progressFrom(problems: readonly string[]): Finding {
+  const message = `spec.access is not fully applied yet: ${problems.join("; ")}`;
+  return { level: "progress", reason: "GrantingAccess", message, isBrief: true };
+}
+
+function troubleFrom(problems: readonly string[]): Finding {
   const message = `spec.access is only partly applied: ${problems.join("; ")}`;
   return { level: "trouble", reason: "AccessNotGranted", message };
 }

@@ -10,6 +10,7 @@ import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
 import type { KubernetesObject, V1NetworkPolicy, V1StatefulSet } from "../kube/objects.ts";
 import { buildStatefulSet } from "../platform/kubernetes/build-objects.ts";
 import { memberIn, selectorLabels, templateHashLabel } from "../platform/kubernetes/names.ts";
+import { sizeAnnotation } from "../platform/kubernetes/new-volume-size.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
 import { storeFrom } from "../platform/kubernetes/store.ts";
 import { outlineOf, WatchedObjects } from "./watched-objects.ts";
@@ -449,4 +450,19 @@ it("the memory of a store is dropped when it is deleted or replaced", async () =
   expect(world.gone).toEqual(["shop/demo u-1", "shop/demo u-2"]);
   await world.turn();
   expect(world.gone).toHaveLength(2);
+});
+
+it("a store is not settled until its StatefulSet is recreated for another volume size", async () => {
+  const world = await createWorld();
+  await settle(world);
+  const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "shop", name: "demo" };
+  await world.client.mergePatch(ref, { metadata: { annotations: { [sizeAnnotation]: "3Gi" } } });
+  const summary = () => (world.read("ReplicatedStore") as unknown as ReplicatedStore).status?.summary;
+  await expect(world.turn()).rejects.toThrow("the StatefulSet has to be replaced first");
+  expect(world.read("StatefulSet")).toBeUndefined();
+  expect(summary()).toBe("GrowingVolumes");
+  await world.turn();
+  expect(summary()).toBe("GrowingVolumes");
+  await world.turn();
+  expect(summary()).toBe("Healthy");
 });

@@ -5,7 +5,9 @@ import type { ActContext } from "../platform/kubernetes/act-context.ts";
 import { keepBackup } from "../platform/kubernetes/backup/keep-backup.ts";
 import { withRestore } from "../platform/kubernetes/backup/restore-container.ts";
 import { findDrift } from "../platform/kubernetes/find-drift.ts";
+import { findRenewal } from "../platform/kubernetes/grow-volume.ts";
 import { LiveObject } from "../platform/kubernetes/live-object.ts";
+import { nextMemberTls } from "../platform/kubernetes/member-tls.ts";
 import { memberIn } from "../platform/kubernetes/names.ts";
 import { observe, replicaAddress } from "../platform/kubernetes/observe.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
@@ -53,6 +55,22 @@ export async function observeStore(
   parts: ReconcilerParts,
   memory: StoreMemory,
   of: Store,
+  reading: Reading,
+): Promise<Observed> {
+  const before = memory.securePods;
+  const observed = await observeOnce(parts, memory, of, reading);
+  const requiresTls = (securePods: ReadonlySet<string>): boolean =>
+    nextMemberTls(of, reading.objects, observed.image.resolved, securePods) === "required";
+  // The template is built before the members are asked. If the last one has just shown TLS, a plan with that template
+  // would miss the second rolling change, and report the store as settled.
+  const isOutdated = !requiresTls(before) && requiresTls(memory.securePods);
+  return isOutdated ? observeOnce(parts, memory, of, reading) : observed;
+}
+
+async function observeOnce(
+  parts: ReconcilerParts,
+  memory: StoreMemory,
+  of: Store,
   { objects, plannedMs, isResting }: Reading,
 ): Promise<Observed> {
   const { resource } = objects;
@@ -91,6 +109,7 @@ export async function observeStore(
     statefulSet: new LiveObject(objects.statefulSet),
   };
   const drift = findDrift(known);
+  const found = [...findings, ...backup.findings, ...findRenewal(known)];
   const {
     version: running,
     securePods,
@@ -114,7 +133,7 @@ export async function observeStore(
     drawnClusterId: drawClusterId(),
     addressOf,
     administrator: memory.certificates?.administrator,
-    findings: [...findOldDefinition(lostFields, memory.droppedField), ...findings, ...backup.findings],
+    findings: [...findOldDefinition(lostFields, memory.droppedField), ...found],
     strangerMet: (slot, { name, peerUrl }) => {
       log.record("replica.stranger", { store: nameOf(store), slot, name, peerUrl });
     },

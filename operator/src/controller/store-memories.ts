@@ -12,6 +12,8 @@ import type { Outages } from "../platform/outages.ts";
 export interface AccessCheck {
   readonly generation: number;
   readonly checkedMs: number;
+  /** An attempt for this generation has succeeded. */
+  readonly isApplied: boolean;
   /** Problems with `spec.access`, and since when each has lasted, in milliseconds since the epoch. */
   readonly problems: ReadonlyMap<string, number>;
 }

@@ -11,6 +11,8 @@ export interface Finding {
   readonly level: "progress" | "trouble" | "notice" | "hint";
   readonly reason: Reason;
   readonly message: string;
+  /** In `PlanInput.findings`: the next reconcile may end this state, and no event announces that. */
+  readonly isBrief?: boolean;
 }
 
 export function progress(reason: Reason, message: string): Finding {

@@ -53,3 +53,11 @@ it.each<[situation: string, scenario: Scenario, seconds: number]>([
 ])("%s is reconciled again after the right time", (_, scenario, seconds) => {
   expect(plan(inputFromScenario(scenario)).requeueAfterSeconds).toBe(seconds);
 });
+
+it.each([
+  [true, 2],
+  [false, 20],
+])("progress of the platform with isBrief: %s is checked again after %i s", (isBrief, seconds) => {
+  const findings = [{ level: "progress", reason: "GrantingAccess", message: "", isBrief }] as const;
+  expect(plan({ ...inputFromScenario(healthy), findings }).requeueAfterSeconds).toBe(seconds);
+});

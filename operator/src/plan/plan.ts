@@ -267,7 +267,8 @@ function requeueAfter({ now, slots, status, ...input }: PlanInput, outcome: Outc
   const isBusy =
     (outcome.steps ?? []).length > 0 ||
     status.change !== undefined ||
-    (outcome.findings ?? []).some(({ level }) => level === "progress");
+    (outcome.findings ?? []).some(({ level }) => level === "progress") ||
+    (input.findings ?? []).some(({ isBrief }) => isBrief === true);
   const isWatched =
     (outcome.findings ?? []).some(({ level }) => level === "trouble") ||
     slots.some(({ replica }) => replica !== undefined && !replica.ready);

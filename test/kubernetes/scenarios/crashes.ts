@@ -125,10 +125,8 @@ export function changesOverToTls(world: World): Promise<void> {
     await site.write("a");
     const before = killer.kills;
     await site.apply({ replicas: 1, tls: { members: "Required" } });
-    await eventually("the member to require TLS", async () => (await site.pods()).every(requiresTls), {
-      timeoutMs: settleMs,
-      intervalMs: 200,
-    });
+    await site.settled(1);
+    expect((await site.pods()).map(requiresTls)).toEqual([true]);
     await site.expectWhole(1);
     await killer.end();
     expect(killer.kills - before).toBeGreaterThan(5);

@@ -85,14 +85,10 @@ export function acceptsOtherSizeOfNewVolumes(world: World): Promise<void> {
       ["2Gi", 2],
     ] as const) {
       await site.apply({ replicas, storage: storage(size) });
-      // The size is known only when the StatefulSet has been recreated. The members may be settled before that.
-      await until(`a report that new volumes don't get ${size}`, async () => {
-        const { conditions } = await site.settled(replicas);
-        const degraded = conditions?.find(({ type }) => type === "Degraded");
-        return (
-          degraded?.reason === "OtherVolumeSize" &&
-          degraded.message.includes(`new volumes get 4Gi, not ${size}`)
-        );
+      const { conditions } = await site.settled(replicas);
+      expect(conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
+        reason: "OtherVolumeSize",
+        message: expect.stringContaining(`new volumes get 4Gi, not ${size}`),
       });
     }
     expect(renewals).toBe(1);

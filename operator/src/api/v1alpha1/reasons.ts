@@ -90,7 +90,7 @@ const progressing = {
   },
   GrowingVolumes: {
     meaning:
-      "Volumes grow to `spec.storage.size`, one at a time. The volume of a ready replica waits while another replica is not ready.",
+      "Volumes grow to `spec.storage.size`, one at a time. The volume of a ready replica waits while another replica is not ready. After every change of the size, the StatefulSet is also recreated, which restarts no pod.",
     action: "If it lasts, see [Larger volumes](../guide/running.md#larger-volumes).",
   },
   StartingReplicas: { meaning: "Pods are being created.", action: "If it lasts, `Degraded` says why." },
@@ -113,6 +113,11 @@ const progressing = {
     meaning:
       "The restart of one pod is recorded in `status.change`. Two minutes after the pod was told to end, it counts as restarted. The next restart waits until the pod is back.",
     action: "If it lasts: look for a PodDisruptionBudget of your own.",
+  },
+  GrantingAccess: {
+    meaning:
+      "An attempt to apply `spec.access` has failed, and the operator retries. Access control may still be off, or accounts may have their earlier rights.",
+    action: "The message has the cause. After half a minute `Degraded` has `AccessNotGranted`.",
   },
   ChangingAuthority: {
     meaning:

@@ -1,10 +1,11 @@
 import { bytesOf } from "../../api/v1alpha1/quantity.ts";
 import { KubeError } from "../../kube/kube-error.ts";
 import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
+import type { Finding } from "../../plan/outcome.ts";
 import type { ActContext } from "./act-context.ts";
 import { claimRef, names, templateHashLabel } from "./names.ts";
 import { isMadeForOtherSize } from "./new-volume-size.ts";
-import { holdPods } from "./pod-owners.ts";
+import { holdPods, isBeingRecreated } from "./pod-owners.ts";
 import { isRestartDue } from "./restart-request.ts";
 import { conditionOf } from "./volume-growth.ts";
 
@@ -54,7 +55,15 @@ export function isRenewalDue({
   return slots.every((slot) => isUnmade(slot) || isCurrent(objects.pods.get(slot)));
 }
 
-/** If that is due, deletes the StatefulSet without its pods. The next reconcile creates it again. */
+/** Reports the recreation of the StatefulSet. Until it has ended, new volumes don't get the size in the spec. */
+export function findRenewal(parts: Pick<ActContext, "store" | "objects" | "wanted">): readonly Finding[] {
+  const { store, objects } = parts;
+  if (!isRenewalDue(parts) && !isBeingRecreated(store, objects)) return [];
+  const message = `the StatefulSet is being recreated, so that new volumes get ${store.spec.storage.size}`;
+  return [{ level: "progress", reason: "GrowingVolumes", message }];
+}
+
+/** If a renewal is due, deletes the StatefulSet without its pods. The next reconcile creates it again. */
 export async function renewStatefulSet(context: ActContext): Promise<boolean> {
   if (!isRenewalDue(context)) return false;
   const { client, store, objects } = context;
