@@ -1,9 +1,10 @@
+import { request } from "node:http";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { compressionBrotli, compressionGzip } from "@connectrpc/connect-node";
 import { PutRequestSchema } from "@rstore/proto/rstore/v1/kv";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
-import { envelope, type Harness, rawCall, startHarness } from "./rpc-harness.ts";
+import { envelope, type Harness, rawCall, startHarness, until } from "./rpc-harness.ts";
 
 let harness: Harness;
 beforeAll(async () => {
@@ -52,4 +53,21 @@ it.each([
   const headers = { "content-type": "application/proto", "content-encoding": encoding };
   const response = await rawCall(harness.session(), "/rstore.v1.KvService/Put", headers, body);
   expect(String(response.body)).toContain(reason);
+});
+
+it("a compressed body that ends before its content-length is not written", async () => {
+  const { api, baseUrl, close, scrape } = await startHarness();
+  onTestFinished(close);
+  // gzip may have several members, so the start of a body can be valid by itself.
+  const start = gzipSync(put);
+  const headers = {
+    "content-type": "application/proto",
+    "content-encoding": "gzip",
+    "content-length": 2 * start.length,
+  };
+  const call = request(`${baseUrl}/rstore.v1.KvService/Put`, { method: "POST", headers });
+  call.on("error", () => {});
+  call.write(start, () => call.socket?.end());
+  await until(async () => /method="Put".*code=.* 1$/m.test(await scrape()), "the call has ended");
+  expect(api.calls).toEqual([]);
 });

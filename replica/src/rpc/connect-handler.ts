@@ -315,9 +315,8 @@ class Exchange {
   /** Returns the result of `messageOf`, or the refusal. */
   #check(body: Buffer, isJsonWrite: boolean): Uint8Array | undefined | ReplicaError {
     const { admission, limits } = this.#options;
-    const isCutOff = body.length < (contentLength(this.request) ?? 0);
     // connect-es ignores the header of a second message, and would run the first one unchecked.
-    if (isCutOff || (isJsonWrite && !isOneMessage(body, this.request)))
+    if (isJsonWrite && !isOneMessage(body, this.request))
       return invalidField("body", "must be one whole message");
     // Decompression blocks the event loop, so a request that may not fit is refused before it.
     const refusal = isCompressed(this.request) ? admission.checkRoom(limits.requestMaxBytes) : undefined;
@@ -331,6 +330,7 @@ class Exchange {
     return problem ?? message;
   }
 
+  /** Throws if the body is cut off or shorter than its content-length: Node.js checks both. */
   async *#boundedBody(): AsyncGenerator<Uint8Array> {
     // By default, the iterator would destroy the request, and with it the connection and the response.
     const chunks: AsyncIterable<Uint8Array> = this.request.iterator({ destroyOnReturn: false });
