@@ -1,4 +1,6 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { EventEmitter, once } from "node:events";
+import type { Socket } from "node:net";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { WatchResponseSchema } from "@rstore/proto/rstore/v1/watch";
@@ -115,7 +117,11 @@ test("a stream is notified while its connection has a backlog", async () => {
   await expect.poll(() => options.onBacklog, { timeout: 15_000 }).toHaveBeenCalled();
 }, 20_000);
 
-test("a lease is renewed while a large response fills the connection", async () => {
+test("a lease is renewed while a large response fills the connection, and `close` ends both connections", async () => {
+  const sockets: Socket[] = [];
+  const collect = (message: unknown) => sockets.push((message as { socket: Socket }).socket);
+  subscribe("net.client.socket", collect);
+  ends.push(() => unsubscribe("net.client.socket", collect));
   const url = await slowUrl({
     kv: { range: () => ({ keyValues: [{ ...keyValue, value: large }] }) },
     lease: { grant: () => ({ lease: 1n, ttlMs: 6_000n }), keepAlive: () => ({ ttlMs: [60_000n] }) },
@@ -124,4 +130,8 @@ test("a lease is renewed while a large response fills the connection", async () 
   const lease = await client.lease();
   client.range({ prefix: "a" }).catch(() => {});
   await expect.poll(() => lease.ttlMs, { timeout: 7_000 }).toBe(60_000);
+  const ofClient = sockets.filter(({ remotePort }) => remotePort === Number(new URL(url).port));
+  expect(ofClient.length).toBeGreaterThan(1);
+  await client.close();
+  await expect.poll(() => ofClient.every(({ destroyed }) => destroyed)).toBe(true);
 }, 20_000);
