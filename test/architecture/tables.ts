@@ -130,12 +130,13 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/storage",
-    // The sum of the table meta needs the key of the history's counters, and keys as text.
+    // The sum of the table meta needs the key of the history's counters, and keys as text. The checks of the store walk its tables.
     imports: [
       ...boundary,
       "proto/src/words",
       "replica/src/mvcc/bytes.ts",
       "replica/src/mvcc/meta.ts",
+      "replica/src/mvcc/table-walk.ts",
       "replica/src/storage/system",
     ],
     types: ["replica/src/raft", "replica/src/mvcc"],
