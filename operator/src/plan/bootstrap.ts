@@ -171,7 +171,7 @@ function explainNoLeader(view: View): readonly Finding[] {
   const save =
     members.length === 0
       ? ""
-      : "save the keys with `rstore export --serializable` in a member's pod, and only then ";
+      : "save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then ";
   const advice = `restore the original volumes, or ${save}delete the resource and its claims`;
   const what =
     members.length === 0

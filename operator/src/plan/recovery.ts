@@ -185,7 +185,7 @@ function explainLostStores(view: View, slots: readonly Slot[], isOtherLeft: bool
 function warnOfDeletedData(view: View, slots: readonly Slot[]): readonly string[] {
   const withFiles = indicesOf(slots.filter((slot) => !hasLostDirectory(slot)));
   const withoutFiles = indicesOf(slots.filter(hasLostDirectory));
-  const save = `The store can't go on with ${describeSlots(view, withoutFiles)}, whose files were deleted. Run \`rstore export --serializable\` there to save the keys, and only then delete claim and pod`;
+  const save = `The store can't go on with ${describeSlots(view, withoutFiles)}, whose files were deleted. Run \`rstore export --serializable\` there to save the keys, check the file with \`rstore import --dry-run\`, and only then delete claim and pod`;
   return [
     ...(withFiles.length === 0 ? [] : [warnOfDeletedClaims(view, withFiles)]),
     ...(withoutFiles.length === 0 ? [] : [save]),

@@ -14,7 +14,7 @@ export function findUnusableDirectories(view: View): readonly Finding[] {
   const [lost, denied] = [slotsWith("lost"), slotsWith("denied")];
   const findings: Finding[] = [];
   if (lost.length > 0) {
-    const message = `the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: ${describeSlots(view, lost)}. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (\`rstore export\`), before you end any replica`;
+    const message = `the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: ${describeSlots(view, lost)}. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (\`rstore export\`) and check the file (\`rstore import --dry-run\`), before you end any replica`;
     findings.push(trouble("DirectoryLost", message));
   }
   if (denied.length > 0) {

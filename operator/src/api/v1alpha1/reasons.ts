@@ -293,7 +293,7 @@ const degraded = {
     meaning:
       "The data directory of a running member, or a file of its log or store, was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",
     action:
-      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`, with `--serializable` if there is no leader. Then [replace the members](../guide/running.md#replace-a-member), one at a time. In a store of one or two, raise `spec.replicas` to 3 first. Rolling changes wait until a majority has its files.",
+      "If the message names a majority, save the keys before you end any pod: `kubectl exec example-0 -- rstore export > keys.jsonl`, with `--serializable` if there is no leader. [Check the file](../guide/running.md#check-an-export). Then [replace the members](../guide/running.md#replace-a-member), one at a time. In a store of one or two, raise `spec.replicas` to 3 first. Rolling changes wait until a majority has its files.",
   },
   DirectoryNotWritable: {
     meaning:
@@ -368,7 +368,7 @@ const degraded = {
     meaning:
       "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service.",
     action:
-      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod.",
+      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
   },
 } satisfies Explanations;
 

@@ -12,7 +12,7 @@ given:
   slots: [ { says: lost-directory a }, { says: denied-directory b }, { says: lost-directory c } ]
 steps: []
 conditions:
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica; a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
 ---
 title: "a rolling change does not end the only member when it has lost its data directory"
 given:
@@ -23,7 +23,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until the store has three members, because a restart would lose the data of slot 0"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a rolling change ends a member without a data directory when the others are a majority"
 given:
@@ -36,7 +36,7 @@ steps:
   - "restartSlot 1 pod-1 evict # slot 1 has an old template"
 conditions:
   Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0, 1, 2"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a rolling change ends no member while a majority has lost its data directories"
 given:
@@ -46,7 +46,7 @@ given:
 steps: []
 conditions:
   Progressing: "True RollingWaits: the rolling change waits until a majority has its files, because a restart would lose the data of slots 0, 1"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a scale-in to one waits while the member that would stay has no data directory"
 given:
@@ -56,7 +56,7 @@ given:
 steps:
   - "setBudget 3 of 0 1 2 # evictions must leave 3 of the voters in slots 0, 1, 2"
 conditions:
-  Degraded: "True ScaleInWaits: the scale-in to 1 replica waits until these members have new volumes: a (slot 0); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True ScaleInWaits: the scale-in to 1 replica waits until these members have new volumes: a (slot 0); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "without a leader, a member that has lost its data directory is not restarted for a new template"
 given:
@@ -74,7 +74,7 @@ steps:
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "True Rolling: no leader is elected: processes with an old template are being replaced, one at a time"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "no recovery is proposed with a member that has lost its data directory, since the recovery restarts it"
 given:
@@ -89,7 +89,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, check the file with `rstore import --dry-run`, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a recorded recovery does not end a member that has lost its data directory meanwhile"
 given:
@@ -105,7 +105,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the recovery waits. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True MajorityLost: the recovery waits. The store can't go on with slot 0, whose files were deleted. Run `rstore export --serializable` there to save the keys, check the file with `rstore import --dry-run`, and only then delete claim and pod; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a member on a deleted claim is not ended while the others have lost their data directories"
 given:
@@ -113,7 +113,7 @@ given:
   slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: member c, claim: deleting } ]
 steps: []
 conditions:
-  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4; the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a rolling change waits while a member may not write to its data directory, because it would not start again"
 given:
@@ -163,7 +163,7 @@ given:
 steps:
   - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
 conditions:
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "mayInterruptService permits no drain while the only member runs on a deleted claim"
 given:
@@ -254,7 +254,7 @@ given:
   slots: [ { says: lost-directory a }, { says: lost-directory b }, { says: lost-directory c }, { says: member d }, { says: member e } ]
 steps: []
 conditions:
-  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a scale-in to three waits while two of the members that would stay have lost their files"
 given:
@@ -264,7 +264,7 @@ given:
   slots: [ { says: member a }, { says: lost-directory b }, { says: lost-directory c }, { says: member d }, { says: member e } ]
 steps: []
 conditions:
-  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True ScaleInWaits: the scale-in to 3 replicas waits until these members have new volumes: b (slot 1), c (slot 2); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a scale-in to three goes on if two of the members that stay have their files"
 given:
@@ -277,7 +277,7 @@ steps:
   - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3), e (slot 4)"
 conditions:
   Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4)"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a scale-in to three goes on if the member that leaves has lost its files, too"
 given:
@@ -290,7 +290,7 @@ steps:
   - "changeMembership @10 voters a b c # scale in to 3 replicas: remove d (slot 3)"
 conditions:
   Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3)"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2, 3. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 1, 2, 3. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a member without its files is replaced while the scale-in to three waits"
 given:
@@ -304,7 +304,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True Replacing: replace c by c2 (slot 2)"
-  Degraded: "True Replacing: replace c by c2 (slot 2); the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True Replacing: replace c by c2 (slot 2); the scale-in to 3 replicas waits until these members have new volumes: a (slot 0), b (slot 1); the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slots 0, 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a leader that leaves hands over to a member whose disk is neither full, stalled nor without its files"
 given:
@@ -316,7 +316,7 @@ steps:
   - "transferLeadership d # the leader has to hand over first: scale in to 4 replicas: remove e (slot 4)"
 conditions:
   Progressing: "True ScalingIn: scale in to 4 replicas: remove e (slot 4)"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica; the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 2. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica; the disk is almost full: slot 0. Puts are served as long as another member leads; delete keys and compact the history (spec.compaction, `rstore compact REVISION`), remove other files from the disk, or raise spec.storage.size"
 ---
 title: "a scale-in to two waits while a new member on a deleted claim is restarted"
 given:
@@ -345,7 +345,7 @@ steps:
   - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
 conditions:
   Progressing: "True ScalingOut: scale out from 1 to 2 replicas; the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
-  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`), before you end any replica"
+  Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 1. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
 title: "a new member on a deleted claim is restarted while another one catches up"
 given:
