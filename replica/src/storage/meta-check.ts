@@ -1,49 +1,41 @@
 import { textFromBytes } from "../mvcc/bytes.ts";
-import { type TableScan, TableWalk } from "../mvcc/table-walk.ts";
-import type { KvReader, KvWrite } from "./kv-backend.types.ts";
+import type { KvReader, KvWrite, ScanOptions } from "./kv-backend.types.ts";
 import { readSum, summandOf, sumWrite } from "./meta-sum.ts";
 import type { ScrubLimits } from "./types.ts";
 
 /** Reads verify checksums and throw on damage. */
 interface CheckedStore extends Pick<KvReader, "get"> {
-  readonly scanWithLookups: TableScan;
+  scanWithLookups(table: "meta", range: ScanOptions): Iterable<readonly [Uint8Array, Uint8Array]>;
   count(table: "meta"): number;
   damaged(what: string): Error;
 }
 
-/** Where a pass continues, and the number and sum of the records that it has passed. */
+/** Where a pass continues, and the number and sum of the records before that key. */
 interface Pass {
-  readonly walk: TableWalk;
+  start: Uint8Array;
   records: number;
   sum: number;
 }
 
 const OUTDATED = "meta has outdated records, as after a write that the disk has lost";
 
-function newPass(store: CheckedStore): Pass {
-  return {
-    walk: new TableWalk("meta", (table, range) => store.scanWithLookups(table, range)),
-    records: 0,
-    sum: 0,
-  };
-}
+const newPass = (): Pass => ({ start: new Uint8Array(), records: 0, sum: 0 });
 
 /**
  * Checks that the table `meta` has all its records, that none is outdated, and that a lookup finds each. A damaged page can
  * hide a lease or a user, and a lost write can bring back an old password or applied index, while all checksums stay valid (B7).
  *
  * A pass holds no read transaction, which would make the file grow. So it must learn of every commit, and neither method may
- * be called during one.
+ * be called during one. It reads forwards, because the access rules sort first and a start may read only a part of the table.
  */
 export class MetaCheck {
   readonly #store: CheckedStore;
-  #pass: Pass;
+  #pass = newPass();
   /** The sum that the table must have. If none is stored, the first complete pass sets it. */
   #sum: number | undefined;
 
   constructor(store: CheckedStore) {
     this.#store = store;
-    this.#pass = newPass(store);
   }
 
   /** Returns whether this step has completed a pass. */
@@ -51,14 +43,17 @@ export class MetaCheck {
     const [store, pass] = [this.#store, this.#pass];
     this.#sum ??= this.#storedSum();
     let [records, bytes] = [0, 0];
-    for (const [key, value] of pass.walk.rest()) {
-      if (records >= maxRecords || bytes >= maxBytes) return false;
+    for (const [key, value] of store.scanWithLookups("meta", { start: pass.start, end: undefined })) {
+      if (records >= maxRecords || bytes >= maxBytes) {
+        pass.start = key;
+        return false;
+      }
       records++;
       bytes += key.byteLength + value.byteLength;
       pass.records++;
       pass.sum = (pass.sum + summandOf(key, value)) >>> 0;
     }
-    this.#pass = newPass(store);
+    this.#pass = newPass();
     const expected = store.count("meta");
     if (pass.records !== expected)
       throw store.damaged(`meta has ${pass.records} records instead of ${expected}`);
@@ -92,7 +87,7 @@ export class MetaCheck {
     const change = summandOf(key, value) - summandOf(key, before);
     if (this.#sum !== undefined) this.#sum = (this.#sum + change) >>> 0;
     const pass = this.#pass;
-    if (!pass.walk.hasPassed(key)) return;
+    if (Buffer.compare(key, pass.start) >= 0) return;
     pass.records += Number(value !== undefined) - Number(before !== undefined);
     pass.sum = (pass.sum + change) >>> 0;
   }

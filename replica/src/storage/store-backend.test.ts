@@ -168,15 +168,24 @@ describe("scrub", () => {
       const { store } = directory;
       const bounds = { maxRecords: 4, maxBytes: 1e6 };
       if (table !== "rev") await store.commit([put("z", "v", table)]);
-      const passed = { scrub: false, meta: false };
+      let passed = false;
       for (let step = 10; step < 25; step++) {
         await store.commit(Array.from({ length: 6 }, (_, at) => put(`k${step}/${at}`, "v", table)));
-        passed.scrub ||= store.scrubStep(bounds).passed;
-        passed.meta ||= store.checkMetaStep(bounds);
+        passed ||= store.scrubStep(bounds).passed;
       }
-      expect(passed).toEqual({ scrub: true, meta: true });
+      expect(passed).toBe(true);
     },
   );
+});
+
+it("the check of meta begins with the access rules, because a start reads only a part of the table (B7)", async () => {
+  const store = directory.store as StoreBackend;
+  await store.commit(["access", "x", "y", "z"].map((key) => put(key, "v", "meta")));
+  const { environment } = store;
+  await environment.commit(() =>
+    environment.table("meta").put(Buffer.from("access"), Buffer.from("damaged")),
+  );
+  expect(() => store.checkMetaStep({ maxRecords: 1, maxBytes: 1e6 })).toThrow("does not match its checksum");
 });
 
 describe("faults", () => {
