@@ -22,8 +22,8 @@ export const limits = {
   /** Below that, the bytes in progress are limited to those that were completed in this time, but not to less than the minimum. */
   writeWindowMs: 1000,
   writeWindowMinBytes: 4 * 1024 * 1024,
-  /** Slow flushes extend that time up to this. A renewal waits as long, and must keep a lease of 5 s. */
-  writeWindowMaxMs: 2500,
+  /** The window shrinks if batches take longer because they wait for others. A renewal must keep a lease of 5 s. */
+  writeDelayMaxMs: 2500,
   /** When writes in progress take this long, renewals and small writes pass the others that wait. */
   passingAfterMs: 100,
   smallWriteMaxBytes: 4096,

@@ -77,11 +77,14 @@ test("one slow batch before an overload does not make all later ones late", asyn
   expect((bulk.answered * 250_000) / (SLOW.bytesPerMs * RUN_MS)).toBeGreaterThan(0.7);
 });
 
-test("renewals stay in time during an overload with slow flushes and long timeouts", async () => {
+test("renewals become fast again during an overload with slow flushes and long timeouts", async () => {
   const cluster = new SlowCluster({ ...SLOW, delayMs: 1700 });
   cluster.callers(200, "leader", putOf(250_000), 60_000);
+  const first = cluster.callers(1, "leader", renewal);
+  await cluster.run(RUN_MS);
   const renewals = cluster.callers(1, "leader", renewal);
   await cluster.run(RUN_MS);
+  expect(first.failed).toBe(0);
   expect(renewals.slowestMs).toBeLessThan(3333);
 });
 
@@ -92,6 +95,19 @@ test("the window grows although each flush takes a second", async () => {
   expect(bulk.failed).toBe(0);
   expect(bulk.answered).toBeGreaterThan(150);
 });
+
+test.each([1200, 2600])(
+  "flushes of %i ms don't keep the window small, nor does an impatient caller",
+  async (delayMs) => {
+    const cluster = new SlowCluster({ bytesPerMs: 100_000, delayMs });
+    const bulk = cluster.callers(60, "leader", putOf(250_000));
+    cluster.callers(1, "leader", putOf(100), 500);
+    await cluster.run(RUN_MS);
+    const before = bulk.answered;
+    await cluster.run(5 * delayMs);
+    expect(bulk.answered - before).toBeGreaterThanOrEqual(4 * 60);
+  },
+);
 
 test("a fast link with a long delay is filled", async () => {
   const speed = { bytesPerMs: 40_000, delayMs: 300 };

@@ -11,6 +11,9 @@ const NEEDED_MAX_SHARE = 3 / 4;
 /** The window can grow only if its period is longer than the time that a single batch takes. */
 const PERIOD_MIN_TRIPS = 3;
 
+/** A batch that takes longer than this multiple of that time has waited for others. */
+const WAITED_FACTOR = 1.5;
+
 /** The completed bytes of a period are counted in this many parts. */
 const PERIOD_PARTS = 10;
 
@@ -99,9 +102,15 @@ export class WriteWindow {
     // A batch that has failed would have taken at least this long.
     if (place.lane === "main") this.#lastDurationMs = Math.max(this.#lastDurationMs, nowMs - place.sinceMs);
     // Under load `#unloadedMs` can't be measured again, and a period that is too long would make every batch late.
-    if (nowMs >= place.deadlineMs) this.#unloadedMs /= 2;
+    if (this.#tookTooLong(place, nowMs)) this.#unloadedMs /= 2;
     this.#lanes[place.lane].places.delete(place);
     this.#lanes[place.lane].bytes -= place.sizeBytes;
+  }
+
+  #tookTooLong({ sinceMs, deadlineMs }: WindowPlace, nowMs: number): boolean {
+    const tookMs = nowMs - sinceMs;
+    const hasWaited = tookMs > WAITED_FACTOR * this.#unloadedMs;
+    return hasWaited && (nowMs >= deadlineMs || tookMs > this.#parts.limits.writeDelayMaxMs);
   }
 
   /** Counts a batch that was applied. */
@@ -119,8 +128,7 @@ export class WriteWindow {
   }
 
   #periodMs(): number {
-    const { writeWindowMs, writeWindowMaxMs } = this.#parts.limits;
-    return Math.max(writeWindowMs, Math.min(PERIOD_MIN_TRIPS * this.#unloadedMs, writeWindowMaxMs));
+    return Math.max(this.#parts.limits.writeWindowMs, PERIOD_MIN_TRIPS * this.#unloadedMs);
   }
 
   #hasRoom(nowMs: number): boolean {
