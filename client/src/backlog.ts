@@ -13,7 +13,7 @@ export class Backlog {
     this.#ping = ping;
   }
 
-  /** To be called after each interval in which data has arrived. A ping may take `roundTripChecks` more intervals than one. */
+  /** To be called after each interval in which data has arrived. `roundTripChecks` is the usual round trip, in intervals. */
   check(roundTripChecks: number): void {
     if (this.#checks === undefined) {
       this.#checks = 0;

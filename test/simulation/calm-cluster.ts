@@ -2,6 +2,7 @@ import type { PutOperation } from "@rstore/replica/internal/apply/operation";
 import { foundCluster } from "./cluster/found-cluster.ts";
 import type { ReplicaCluster } from "./cluster/replica-cluster.ts";
 import type { Slot } from "./cluster/types.ts";
+import { fairWeather } from "./network/network-bench.ts";
 import { drawPlan } from "./plan/draw-plan.ts";
 import type { Shape } from "./plan/types.ts";
 import { assemble } from "./run.ts";
@@ -36,15 +37,7 @@ export function calmShape(members: number): Shape {
       snapshotChunkBytes: MiB / 4,
       valueMaxBytes: 1000,
     },
-    network: {
-      latencyMinUs: 200,
-      latencyMeanUs: 300,
-      lossChance: 0,
-      duplicateChance: 0,
-      reorderChance: 0,
-      corruptChance: 0,
-      bytesPerSecond: undefined,
-    },
+    network: fairWeather,
     disk: { flushMinUs: 1000, flushMaxUs: 4000, stallChance: 0, stallMeanUs: 0 },
   };
 }

@@ -24,7 +24,7 @@ export class TableWalk {
     this.#scan = scan;
   }
 
-  /** The remaining records. If the caller leaves its loop, the record of that iteration is the first of the next call. */
+  /** The remaining records. The next call begins with the record at which the caller stopped. */
   *rest(): Generator<StoredRecord> {
     const reverse = this.table !== "rev";
     if (!reverse) this.#lastKey ??= this.#findLastKey();
