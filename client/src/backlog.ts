@@ -3,7 +3,7 @@
  * a ping is unanswered. HTTP/2 can't move a message ahead of the bytes that are already in the buffers of TCP.
  */
 export class Backlog {
-  /** True from a late ping until a ping is answered in time. */
+  /** Set when the answer to a ping is late. Cleared by a timely answer, or when the connection is idle. */
   exists = false;
   readonly #ping: (answered: () => void) => void;
   /** The number of checks since the unanswered ping was sent. Undefined without such a ping. */

@@ -11,7 +11,7 @@ export interface Finding {
   readonly level: "progress" | "trouble" | "notice" | "hint";
   readonly reason: Reason;
   readonly message: string;
-  /** In `PlanInput.findings`: the next reconcile may end this state, and no event announces that. */
+  /** The operator reconciles again soon, because no event reports the end of this state. Only for `PlanInput.findings`. */
   readonly isBrief?: boolean;
 }
 

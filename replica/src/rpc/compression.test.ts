@@ -58,7 +58,7 @@ it.each([
 it("a compressed body that ends before its content-length is not written", async () => {
   const { api, baseUrl, close, scrape } = await startHarness();
   onTestFinished(close);
-  // gzip may have several members, so the start of a body can be valid by itself.
+  // A gzip body may consist of several complete parts, so a truncated one can still be valid.
   const start = gzipSync(put);
   const headers = {
     "content-type": "application/proto",
