@@ -99,3 +99,16 @@ it("answers a burst of HTTP/1 callers that end their side after the request", as
   const responses = await Promise.all(callers.map((caller) => text(caller.end("GET / HTTP/1.0\r\n\r\n"))));
   expect(responses.filter((response) => response.endsWith("served"))).toHaveLength(100);
 });
+
+it("closes an HTTP/1 response that still waits when its caller ends its side", async () => {
+  const http1 = createHttpServer();
+  const { accept } = createConnectionListener({ http1, http2() {}, firstBytesTimeoutMs: 60_000 });
+  const server = createServer({ allowHalfOpen: true }, accept).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  const caller = connect((server.address() as AddressInfo).port, "127.0.0.1");
+  caller.end("GET / HTTP/1.1\r\nhost: localhost\r\n\r\n");
+  const [, response] = await once(http1, "request");
+  await once(response, "close");
+  expect(await text(caller)).toBe("");
+});

@@ -38,6 +38,7 @@ export interface ConnectionListener {
  */
 export function createConnectionListener(options: ConnectionListenerOptions): ConnectionListener {
   const { http1, http2, firstBytesTimeoutMs, tls, undecidedMax = Number.POSITIVE_INFINITY } = options;
+  deferEnd(http1);
   const undecided = new Set<Socket>();
   const quota = new TurnQuota(TURN_MAX_CONNECTIONS);
   const inTurn = (socket: Socket, begin: () => void): void => {
@@ -63,13 +64,11 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
       undecided.delete(socket);
     };
     const serveInTurn = (served: Socket, protocol: Protocol): void => {
-      const releaseEnd = protocol === "http1" ? holdEnd(served) : undefined;
       inTurn(served, () => {
         // A TLS socket is destroyed some time after the socket below it.
         if (socket.destroyed) return;
         decided();
         serve(served, protocol);
-        if (releaseEnd) setImmediate(releaseEnd);
       });
     };
     socket.once("close", decided);
@@ -89,7 +88,7 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
         refuse(socket, spoken, httpsRequired);
       } else if (spoken === "http2") serveInTurn(socket, spoken);
       else {
-        // Plain HTTP/1 does not wait, so it needs no `holdEnd`.
+        // Plain HTTP/1 does not wait for a turn.
         decided();
         serve(socket, spoken);
       }
@@ -102,22 +101,14 @@ export function createConnectionListener(options: ConnectionListenerOptions): Co
 }
 
 /**
- * Hides the end of the input until the returned function is called. A caller such as `nc -N` ends its side after the
- * request. If node:http finds both in the buffer of a socket that has waited, it closes the connection before the response.
- * `pause` would not help: a paused socket still reads into its buffer.
+ * Ends a connection a turn after its caller has ended its side, instead of at once. A caller such as `nc -N` does that with
+ * its request. If node:http found both in the buffer of a socket that has waited, it would send no response. The connection
+ * must still end, because nothing else shows that the caller of a watch has left.
  */
-function holdEnd(socket: Socket): () => void {
-  const { push } = socket;
-  let hasEnded = false;
-  socket.push = (chunk, encoding) => {
-    if (chunk !== null) return push.call(socket, chunk, encoding);
-    hasEnded = true;
-    return false;
-  };
-  return () => {
-    socket.push = push;
-    if (hasEnded) socket.push(null);
-  };
+function deferEnd(server: HttpServer & { httpAllowHalfOpen?: boolean }): void {
+  // Node.js does not document this property. A test of TLS fails if it loses its effect.
+  server.httpAllowHalfOpen = true;
+  server.on("connection", (socket) => socket.once("end", () => setImmediate(() => socket.end())));
 }
 
 /** Calls `decide` when the first bytes identify the protocol. No byte of the connection is consumed. */
