@@ -212,6 +212,16 @@ export function splitText(all: readonly (ReplicaStatus | undefined)[]): string |
   return `${finding}, so a client may miss what it has written: see docs/runbooks/store.md#rstoreseveralleaders`;
 }
 
+/** For commands that copy many keys. Their calls go to any endpoint, so each cluster would get or give a part of the keys. */
+export async function refuseSeveralClusters(context: CommandContext): Promise<void> {
+  if (context.endpoints.length < 2) return;
+  const statuses = await Promise.all(context.endpoints.map((endpoint) => statusForCheck(context, endpoint)));
+  // A removed replica serves no keys.
+  const split = splitText(statuses.filter((status) => status?.role !== "removed"));
+  if (split === undefined) return;
+  throw new CliError(exitCodes.usage, `--endpoints must lead to only one cluster, but ${split}`);
+}
+
 function clustersText(members: readonly ReplicaStatus[]): string | undefined {
   const clusters = [...new Set(members.map(({ header }) => idText(header.clusterId)))];
   return clusters.length > 1

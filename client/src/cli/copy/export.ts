@@ -1,7 +1,9 @@
 import { idText, keyAfter, prefixEnd } from "../../bytes.ts";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
+import { SameCluster } from "../../same-cluster.ts";
 import type { KeySelection, KeyValue, RangeOptions } from "../../types.ts";
+import { refuseSeveralClusters } from "../ask-replicas.ts";
 import type { CommandContext } from "../context.ts";
 import { jsonFromKeyValue } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
@@ -39,6 +41,7 @@ export async function exportKeys(context: CommandContext, options: ExportOptions
     context.progress(`${options.file} is complete already, at revision ${before.head.revision}`);
     return;
   }
+  await refuseSeveralClusters(context);
   if (options.resume && before.state === "none") {
     const keys = options.prefix === undefined ? "all keys" : "the prefix";
     context.progress(`${options.file} has no export to continue: starting a new one, of ${keys}`);
@@ -90,13 +93,17 @@ async function exportWith(
   const timeoutMs = Math.max(patienceMs, context.options.timeout);
   // Any member that has this revision returns the same state, so a serializable read is sufficient.
   const all = { ...keys, revision, minRevision: revision, consistency: "serializable", timeoutMs } as const;
+  // `rangePages` compares only its own pages, and one address may lead to several clusters.
+  const cluster = new SameCluster("read");
+  cluster.expect(header.clusterId);
   let count = 0;
   try {
     if (begun === undefined) await sink.write(headLine(head));
     const total = bar.isShown ? totalOf(client, all) : undefined;
-    for await (const { keyValues } of client.rangePages({ ...all, pageSize: pageKeys })) {
-      await sink.write(keyValues.map(lineOf).join(""));
-      count += keyValues.length;
+    for await (const page of client.rangePages({ ...all, pageSize: pageKeys })) {
+      cluster.expect(page.header.clusterId);
+      await sink.write(page.keyValues.map(lineOf).join(""));
+      count += page.keyValues.length;
       bar.show(count, total?.keys);
     }
     await sink.write(endLine(head));
@@ -151,6 +158,12 @@ function adviceFor(file: string | undefined): string {
     : "A compressed file can't be continued: delete it and start again";
 }
 
+function restartAdvice({ facts }: RstoreError): string {
+  return facts.subject === "cluster"
+    ? "Start a new export, with --endpoints that lead to only one cluster"
+    : "Its revision is no longer available: start a new export";
+}
+
 function interrupted(error: unknown, file: string | undefined, count: number): unknown {
   if (file !== undefined && error instanceof Error && "syscall" in error) {
     // After a failed flush, any part of the file may be missing on disk.
@@ -159,8 +172,7 @@ function interrupted(error: unknown, file: string | undefined, count: number): u
     return new CliError(exitCodes.error, message, { cause: error });
   }
   if (!(error instanceof RstoreError)) return error;
-  const isOver = error.reason === "compacted";
-  const advice = isOver ? "Its revision is no longer available: start a new export" : adviceFor(file);
+  const advice = error.reason === "compacted" ? restartAdvice(error) : adviceFor(file);
   const message = `the export stopped after ${numberText(count)} ${plural(count, "key")}: ${error.message}. ${advice}`;
   return new CliError(exitCodeFrom(error), message, { cause: error });
 }

@@ -2,6 +2,7 @@ import { shortened } from "@rstore/proto/words/shortened";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
 import { putOperation } from "../../operations.ts";
+import { refuseSeveralClusters } from "../ask-replicas.ts";
 import { codeOfSignal, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { printable } from "../encoding.ts";
@@ -44,6 +45,7 @@ export async function importKeys(context: CommandContext, options: ImportOptions
     const message = "name a file or pipe its contents to standard input: rstore import keys.jsonl";
     throw new CliError(exitCodes.usage, message);
   }
+  if (!dryRun) await refuseSeveralClusters(context);
   const source = file === undefined ? { stream: context.io.stdin } : await openSource(file);
   const name = file ?? "standard input";
   const counts: Counts = { imported: 0, existing: 0, leased: 0 };

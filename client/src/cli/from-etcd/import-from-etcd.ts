@@ -1,3 +1,4 @@
+import { refuseSeveralClusters } from "../ask-replicas.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { numberText, ProgressBar } from "../copy/progress-bar.ts";
@@ -42,6 +43,7 @@ const corruptWarning =
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
+  await refuseSeveralClusters(context);
   const etcd = new EtcdClient({ ...options, timeoutMs: context.options.timeout });
   try {
     await context.withClient(

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Keyspace } from "../../keyspace.ts";
+import { SameCluster } from "../../same-cluster.ts";
 import { scanNewest } from "./scan-newest.ts";
 import { SilenceTimer } from "./silence-timer.ts";
 
@@ -23,4 +24,18 @@ test("a scan reports that it waits for rstore, but not that it waits for its rea
   answer.resolve();
   await end;
   expect(vi.getTimerCount()).toBe(0);
+});
+
+test("a scan does not continue in another cluster", async () => {
+  const answering = [0xc1n, 0xc2n];
+  async function* scan() {
+    const cluster = new SameCluster("read");
+    for (const clusterId of answering.splice(0)) {
+      cluster.expect(clusterId);
+      yield { key: Buffer.from("a") };
+    }
+  }
+  const keys = scanNewest({ scan } as unknown as Keyspace, false, new SilenceTimer(() => {}));
+  await keys.next();
+  await expect(keys.next()).rejects.toThrow("began in cluster");
 });

@@ -22,6 +22,7 @@ export async function* scanNewest(
       }
     } catch (error) {
       if (!(error instanceof RstoreError && error.reason === "compacted")) throw error;
+      if (error.facts.subject === "cluster") throw error;
     } finally {
       await keys.return();
     }
