@@ -3,8 +3,7 @@
  * a ping is unanswered. HTTP/2 can't move a message ahead of the bytes that are already in the buffers of TCP.
  */
 export class Backlog {
-  /** Set when the answer to a ping is late. Cleared by a timely answer, or when the connection is idle. */
-  exists = false;
+  #exists = false;
   readonly #ping: (answered: () => void) => void;
   /** The number of checks since the unanswered ping was sent. Undefined without such a ping. */
   #checks: number | undefined;
@@ -13,14 +12,24 @@ export class Backlog {
     this.#ping = ping;
   }
 
+  /** Set when the answer to a ping is late. Cleared by a timely answer. */
+  get exists(): boolean {
+    return this.#exists;
+  }
+
+  /** To be called when the connection is idle. Short calls cause no checks, so no ping would end the backlog. */
+  clear(): void {
+    this.#exists = false;
+  }
+
   /** To be called after each interval in which data has arrived. `roundTripChecks` is the usual round trip, in intervals. */
   check(roundTripChecks: number): void {
     if (this.#checks === undefined) {
       this.#checks = 0;
       this.#ping(() => {
-        this.exists = this.#checks! > roundTripChecks;
+        this.#exists = this.#checks! > roundTripChecks;
         this.#checks = undefined;
       });
-    } else if (++this.#checks > roundTripChecks) this.exists = true;
+    } else if (++this.#checks > roundTripChecks) this.#exists = true;
   }
 }

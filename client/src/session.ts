@@ -333,7 +333,7 @@ export class Session implements Channel {
 
   #idle(): void {
     if (this.inflight > 0) return;
-    this.#backlog.exists = false;
+    this.#backlog.clear();
     if (this.#isRetired) this.#connection.close();
     else this.#socket.unref();
   }

@@ -6,8 +6,8 @@ export class TcpProxy {
   readonly #sockets = new Set<net.Socket>();
   connections = 0;
 
-  /** `handshakeMs` delays only the first bytes of the replica, as the round trips of TCP and TLS do. `bytesPerSecond` limits its responses. */
-  constructor(targetUrl: string, { roundTripMs = 0, handshakeMs = 0, bytesPerSecond = 0 } = {}) {
+  /** `handshakeMs` delays only the first bytes of the replica, as the round trips of TCP and TLS do. */
+  constructor(targetUrl: string, { roundTripMs = 0, handshakeMs = 0 } = {}) {
     const { hostname, port } = new URL(targetUrl);
     this.#server = net.createServer((inner) => {
       this.connections++;
@@ -15,7 +15,6 @@ export class TcpProxy {
       inner.pipe(outer);
       if (handshakeMs > 0) setTimeout(() => outer.pipe(inner), handshakeMs).unref();
       else if (roundTripMs > 0) pipeLate(outer, inner, roundTripMs);
-      else if (bytesPerSecond > 0) pipeSlowly(outer, inner, bytesPerSecond);
       else outer.pipe(inner);
       for (const socket of [inner, outer]) {
         this.#sockets.add(socket);
@@ -45,20 +44,6 @@ export class TcpProxy {
     for (const socket of this.#sockets) socket.destroy();
     await new Promise((resolve) => this.#server.close(resolve));
   }
-}
-
-function pipeSlowly(source: net.Socket, sink: net.Socket, bytesPerSecond: number): void {
-  const stepMs = 20;
-  const stepBytes = (bytesPerSecond * stepMs) / 1_000;
-  let queue = Buffer.alloc(0);
-  source.on("data", (chunk: Buffer) => {
-    queue = Buffer.concat([queue, chunk]);
-  });
-  const timer = setInterval(() => {
-    sink.write(queue.subarray(0, stepBytes));
-    queue = queue.subarray(stepBytes);
-  }, stepMs).unref();
-  sink.on("close", () => clearInterval(timer));
 }
 
 function pipeLate(source: net.Socket, sink: net.Socket, delayMs: number): void {
