@@ -10,7 +10,7 @@ import {
 } from "node:http2";
 import { type AddressInfo, connect, createServer as createSocketServer, type Server } from "node:net";
 import fc from "fast-check";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, test, vi } from "vitest";
 import { ClientConnection } from "./client-connection.ts";
 import type { AnswerEnd } from "./client-stream.ts";
 import { FrameWriter, frameFlags, frameTypes } from "./frames.ts";
@@ -323,4 +323,40 @@ test("paced responses wait for their readers and do not delay others", async () 
   expect(await reader.ended.promise).toEqual(whole);
   clearInterval(taking);
   expect(readers.map(({ reader }) => reader.received)).toEqual([1_000_000, ...Array(4).fill(100_000)]);
+});
+
+describe("pings within request bodies", () => {
+  const mebibyte = 1024 * 1024;
+
+  /** Returns a function that sends a body, and resolves to the number of pings that the server got with it. */
+  async function uploader(initialWindowSize: number) {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    ends.push(() => vi.useRealTimers());
+    const { port, sessions } = await serve(
+      (stream) => stream.resume().on("end", () => stream.respond({ ":status": 200 }, { endStream: true })),
+      { initialWindowSize },
+    );
+    const { call, opened } = callerOf(port);
+    await opened;
+    const pinged = vi.fn();
+    sessions[0]!.on("ping", pinged);
+    return async (bytes: number) => {
+      pinged.mockClear();
+      await call(Buffer.alloc(bytes));
+      return pinged.mock.calls.length;
+    };
+  }
+
+  test("make a server with a large window show its progress, up to 64 times a second", async () => {
+    const upload = await uploader(2 ** 31 - 1);
+    expect(await upload(50_000)).toBe(1);
+    expect(await upload(4 * mebibyte)).toBe(63);
+    vi.advanceTimersByTime(1_000);
+    expect(await upload(4 * mebibyte)).toBe(64);
+  });
+
+  test("are not sent to a server with a small window", async () => {
+    const upload = await uploader(4 * mebibyte);
+    expect(await upload(mebibyte)).toBe(0);
+  });
 });

@@ -1,4 +1,5 @@
 import type { Duplex } from "node:stream";
+import { BodyPings } from "./body-pings.ts";
 import { answerRules } from "./checked-field.ts";
 import { type AnswerEnd, ClientStream, type Request } from "./client-stream.ts";
 import { ConnectionOutput } from "./connection-output.ts";
@@ -53,6 +54,7 @@ export class ClientConnection {
   readonly #streams = new Map<number, ClientStream>();
   readonly #waiting = new Set<ClientStream>();
   readonly #pings: (() => void)[] = [];
+  readonly #bodyPings = new BodyPings();
   #isOpen = false;
   #isLeaving = false;
   #isClosed = false;
@@ -75,6 +77,9 @@ export class ClientConnection {
     this.#sender = new StreamSender(socket, this.#output, {
       sent: (stream) => {
         stream.isSent = true;
+      },
+      sentPart: (stream, bytes) => {
+        if (this.#bodyPings.isDueAfter(bytes, stream.sendWindowBytes)) this.ping(() => {});
       },
       drained: () => {},
     });
