@@ -257,7 +257,10 @@ export const specSchema = z
         z
           .string()
           .max(300)
-          .regex(/^(\*|https?:\/\/[^\s,/?#@]+)$/),
+          .regex(
+            /^(\*|https?:\/\/[^\s,/?#@]+)$/,
+            "must be * or an http or https origin such as https://app.example, without a path or a final slash",
+          ),
       )
       .max(100)
       .optional()

@@ -36,6 +36,10 @@ test.each([
     "spec:\n  replicas: three",
     'spec.replicas: Invalid input: expected number, received string (it is "three")',
   ],
+  [
+    "spec:\n  allowedOrigins: [http://localhost:5173/]",
+    'spec.allowedOrigins.0: must be * or an http or https origin such as https://app.example, without a path or a final slash (it is "http://localhost:5173/")',
+  ],
   ["spec:\n  replcas: 3", "spec.replcas: unknown field"],
   ["spec:\n  storage: { whenScale: Retain }", "spec.storage.whenScale: unknown field"],
   ["spec:\n  storage: { size: big }", "spec.storage.size: big is no quantity such as 10Gi"],
