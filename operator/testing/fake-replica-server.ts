@@ -3,7 +3,11 @@ import type { AddressInfo } from "node:net";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
-import { AccessService, type ChangeAccessRequest } from "@rstore/proto/rstore/v1/access";
+import {
+  AccessService,
+  type ChangeAccessRequest,
+  type GetAccessResponseSchema,
+} from "@rstore/proto/rstore/v1/access";
 import { ClusterService, type ListMembersResponseSchema } from "@rstore/proto/rstore/v1/cluster";
 import { ErrorDetailSchema, Reason } from "@rstore/proto/rstore/v1/kv";
 import { MaintenanceService, type StatusResponseSchema } from "@rstore/proto/rstore/v1/maintenance";
@@ -20,6 +24,8 @@ export interface FakeReplica {
   status?(): MessageInitShape<typeof StatusResponseSchema>;
   listMembers?(): MessageInitShape<typeof ListMembersResponseSchema>;
   changeMembership?(request: ChangeMembershipRequest): void;
+  /** Served only together with `changeAccess`. Absent: access control is off, without users. */
+  access?(): MessageInitShape<typeof GetAccessResponseSchema>;
   changeAccess?(request: ChangeAccessRequest): void;
 }
 
@@ -50,7 +56,7 @@ export class FakeReplicaServer {
           changeAccess(request);
           return {};
         };
-        router.service(AccessService, { getAccess: () => ({}), changeAccess: change });
+        router.service(AccessService, { getAccess: () => replica.access?.() ?? {}, changeAccess: change });
       }
       router.service(MembershipService, {
         ...(identity === undefined ? {} : { getIdentity: () => identity() }),

@@ -1,5 +1,5 @@
 import { Reason } from "@rstore/proto/rstore/v1/kv";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import { FakeReplicaServer, memberRemoved, refusal } from "../../testing/fake-replica-server.ts";
 import { KubeError } from "../kube/kube-error.ts";
@@ -20,6 +20,15 @@ const plain = storeFrom({
   spec: { tls: { clients: "Required" }, access: { serviceAccounts: [...serviceAccounts] } },
 });
 const store: Store = { ...plain, clientTls: "required" };
+const withoutAccess = (clients: "Disabled" | "Required"): Store =>
+  storeFrom({
+    apiVersion: "rstore.dev/v1alpha1",
+    kind: "ReplicatedStore",
+    metadata,
+    spec: { tls: { clients } },
+  });
+const leftOn = { enabled: true, roles: [{ name: "system:serviceaccount:web:site" }] };
+const access = vi.fn(() => ({}));
 
 let client: FakeKubeClient;
 let memory: StoreMemory;
@@ -33,6 +42,7 @@ beforeEach(async () => {
   client = new FakeKubeClient();
   memory = new StoreMemories(() => {}).of(store);
   memory.authority = "certificate";
+  access.mockReset();
   changes = [];
   granted = [];
   failure = undefined;
@@ -43,6 +53,7 @@ afterEach(() => server.stop());
 
 function startServer(): Promise<FakeReplicaServer> {
   return FakeReplicaServer.start({
+    access,
     changeAccess: ({ change }) => {
       const isMeant = change.case === failing && JSON.stringify(change.value).includes("web:site");
       if (failure !== undefined && (failing === undefined || isMeant)) throw failure;
@@ -62,12 +73,18 @@ async function grant(
     assertMayAct = () => {},
     of = store,
     status = {},
+    generation = 1,
+    isOld = false,
   } = {},
 ) {
   const slots = [{ index: 0, report: { kind: "member", memberId: "a", clusterId: "c1" } }];
   const configuration = { leader, isLeaderSilent, members: [{ id: "a", active }] };
-  const input = { slots, configuration, status, generation: 1, deleting: false } as unknown as PlanInput;
-  const observation = { input, addresses: new Map([[0, server.address]]) };
+  const input = { slots, configuration, status, generation, deleting: false } as unknown as PlanInput;
+  const observation = {
+    input,
+    addresses: new Map([[0, server.address]]),
+    clusterVersion: isOld ? undefined : 3,
+  };
   const log = { record: () => {} } as unknown as AccessParts["log"];
   const env = [{ name: "RSTORE_CLIENT_TLS", value: of.clientTls }];
   const pods: V1Pod[] = [{ spec: { containers: [{ name: "replica", env }] } }];
@@ -178,6 +195,41 @@ it("leaves access control off while a grant fails with a temporary error", async
   failure = new Error("no leader");
   await grant(0);
   expect(changes).not.toContain("enable");
+});
+
+it.each([
+  ["Disabled", "trouble"],
+  ["Required", "hint"],
+] as const)(
+  "reports access control that outlives spec.access, with tls.clients %s as %s",
+  async (clients, level) => {
+    const of = withoutAccess(clients);
+    const found = [{ level, reason: "AccessLeftOn" }];
+    access.mockReturnValue(leftOn);
+    expect(await grant(0, { of })).toMatchObject(found);
+    access.mockImplementation(() => {
+      throw new Error("no leader");
+    });
+    expect(await grant(60, { of })).toMatchObject(found);
+    access.mockReturnValue({ ...leftOn, enabled: false });
+    expect(await grant(120, { of })).toEqual([]);
+    expect(changes).toEqual([]);
+  },
+);
+
+it("accepts access control that a person manages, and asks again only after an edit", async () => {
+  const of = withoutAccess("Disabled");
+  access.mockReturnValue({ enabled: true, roles: [{ name: "app" }] });
+  expect(await grant(0, { of })).toEqual([]);
+  await grant(600, { of });
+  expect(access).toHaveBeenCalledTimes(1);
+  access.mockReturnValue(leftOn);
+  expect(await grant(601, { of, generation: 3 })).toMatchObject([{ reason: "AccessLeftOn" }]);
+});
+
+it("does not ask replicas of 0.1.0 for their users", async () => {
+  await grant(0, { of: withoutAccess("Disabled"), isOld: true });
+  expect(access).not.toHaveBeenCalled();
 });
 
 it("changes nothing when another operator may lead", async () => {

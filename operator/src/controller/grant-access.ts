@@ -12,6 +12,7 @@ import { audienceOf } from "../platform/kubernetes/names.ts";
 import type { Observation } from "../platform/kubernetes/observe.ts";
 import { publishAuthority } from "../platform/kubernetes/publish-authority.ts";
 import { tlsModeOf } from "../platform/kubernetes/tls-mode.ts";
+import { checkLeftAccess } from "./access-left-on.ts";
 import { isExpected } from "./refusal.ts";
 import { nameOf, type StoreMemory } from "./store-memories.ts";
 
@@ -25,7 +26,7 @@ const patienceMs = 30_000;
 const shownKeyMaxCharacters = 64;
 
 export interface AccessParts extends KeepParts {
-  readonly observation: Pick<Observation, "input" | "addresses">;
+  readonly observation: Pick<Observation, "input" | "addresses" | "clusterVersion">;
   /** Pods of the store. */
   readonly pods: Iterable<V1Pod>;
   readonly log: Logger;
@@ -40,8 +41,14 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   const { input } = observation;
   const address = memberToAsk(observation);
   const { access, paused } = store.spec;
-  if (access === undefined || paused || input.deleting || address === undefined) return input;
+  if (paused || input.deleting || address === undefined) return input;
   const { generation } = input;
+  if (access === undefined) {
+    // Cluster version 1 has no users. Replicas of 0.1.0 report no version, and don't know the call.
+    if ((observation.clusterVersion ?? 1) === 1) return input;
+    memory.leftAccess = await checkLeftAccess({ store, generation, nowMs, address }, memory.leftAccess);
+    return { ...input, findings: [...(input.findings ?? []), ...memory.leftAccess.findings] };
+  }
   const before = memory.access?.generation === generation ? memory.access : undefined;
   const isFresh = before?.problems.size === 0 && nowMs < before.checkedMs + checkEveryMs;
   if (isFresh) return input;

@@ -8,6 +8,7 @@ import type { StoreObjects } from "../platform/kubernetes/read-store-objects.ts"
 import type { ReadEvents } from "../platform/kubernetes/read-warnings.ts";
 import type { Store } from "../platform/kubernetes/store.ts";
 import type { Outages } from "../platform/outages.ts";
+import type { LeftAccessCheck } from "./access-left-on.ts";
 
 export interface AccessCheck {
   readonly generation: number;
@@ -39,6 +40,8 @@ export interface StoreMemory {
   authority?: string | undefined;
   /** The last check of `spec.access`. */
   access?: AccessCheck | undefined;
+  /** The last check of a store without `spec.access`. */
+  leftAccess?: LeftAccessCheck | undefined;
   /** When all certificates were last checked. */
   securedMs: number;
   /** Pods whose peer port speaks TLS, by uid. */

@@ -55,6 +55,11 @@ export function accessChanges(
   ];
 }
 
+/** Whether the store has accounts that the operator created for a `spec.access`. */
+export function hasListedAccounts({ roles }: PresentAccess): boolean {
+  return roles.some(({ name }) => name.startsWith(ownPrefix));
+}
+
 function usersOf(accounts: readonly ServiceAccount[]): ReadonlyMap<string, readonly ServiceAccount[]> {
   return Map.groupBy(accounts, ({ namespace, name }) => `${ownPrefix}${namespace}:${name}`);
 }

@@ -228,6 +228,12 @@ const degraded = {
       "A part of `spec.access` could not be put in force, such as a role that does not exist, or a namespace in which the operator may not write ConfigMaps. A role or range that the store refuses does not keep access control off.",
     action: "Correct what the message names. The operator tries again by itself.",
   },
+  AccessLeftOn: {
+    meaning:
+      "The store has neither `spec.access` nor TLS for clients, but access control is still on, with the accounts of an earlier `spec.access`. The field was removed before `enabled: false` took effect, or the data is from a backup or from kept volumes. Calls without a token or password are refused.",
+    action:
+      "Set `spec.access` and `spec.tls.clients` again, or open the store to everybody with `access: { enabled: false }`. If you manage the users yourself, delete the roles whose names begin with `system:serviceaccount:`.",
+  },
   ImageWithoutTls: {
     meaning:
       "The image of the named pods has no TLS. Their ports serve plain connections, whatever `spec.tls` asks for.",
