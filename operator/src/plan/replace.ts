@@ -356,7 +356,7 @@ function explainProcess(view: View, slot: Slot): Finding {
   if (node.state === "unknown")
     return trouble("NodesUnreadable", `${where} does not answer. ${nodesUnreadable}`);
   if (node.state === "unreachable" && claim?.attachableElsewhere === true) {
-    const message = `the node of ${where} is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service`;
+    const message = `the node of ${where} is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node`;
     return trouble("NodeUnreachable", message);
   }
   if (node.state !== "ok") return trouble("NodeLost", `the node of ${where} is ${node.state}`);

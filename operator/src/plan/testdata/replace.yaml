@@ -396,7 +396,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service"
+  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
 ---
 title: "out-of-service node: the process is deleted by force, and its member comes back elsewhere"
 given:
@@ -1045,7 +1045,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True Replacing: the volume of slot 2 was deleted while in use: restart on a new volume"
-  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service; the volume of slot 2 was deleted while in use: restart on a new volume"
+  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node; the volume of slot 2 was deleted while in use: restart on a new volume"
 ---
 title: "of five voters, one on a deleted claim is replaced while another one crashes"
 given:

@@ -158,7 +158,7 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2"
-  Degraded: "True NodeUnreachable: the node of slot 2 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service"
+  Degraded: "True NodeUnreachable: the node of slot 2 is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
 ---
 title: "a paused store is not rolled"
 given:
@@ -496,7 +496,7 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 2"
-  Degraded: "True NodeUnreachable: the node of slot 2 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service"
+  Degraded: "True NodeUnreachable: the node of slot 2 is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
 ---
 title: "a process that has just crashed may come back, and does not get another template yet"
 given:

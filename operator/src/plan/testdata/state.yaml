@@ -365,7 +365,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. To move the volume to another node, delete the node or taint it with node.kubernetes.io/out-of-service"
+  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node"
 ---
 title: "a member whose process is starting is not reported as unreachable"
 given:
