@@ -187,9 +187,9 @@ describe("the rendered chart", () => {
     expect(output.split("NOTES:")[1]).toContain("keeps its last STATUS, even Healthy");
   });
 
-  it("warns of other releases if one without the definition watches all namespaces", async () => {
+  it.each(["null", "{one}"])("warns of other releases without the definition, watching %s", async (list) => {
     const flags = ["--dry-run=client", "--kubeconfig=/dev/null", "--set=crds.install=false"];
-    const output = await helm("install", "rstore", chartFolder, ...flags);
+    const output = await helm("install", "rstore", chartFolder, ...flags, `--set=watchNamespaces=${list}`);
     expect(output.split("NOTES:")[1]).toContain("give each its own watchNamespaces");
   });
 
