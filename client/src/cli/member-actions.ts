@@ -314,10 +314,20 @@ export async function setMembers(
       if (named?.kind === "voter") keep.add(named.id);
       else add.push(named ?? (await newcomerAt({ peerUrl: text }, client, context)));
     }
+    refuseSameIds(add);
     for (const { id } of add) keep.add(id);
     const remove = present.members.map(({ id }) => id).filter((id) => !keep.has(id));
     await changeVoters(context, client, present, { add, remove, voters: keep }, timeoutMs);
   });
+}
+
+function refuseSameIds(newcomers: readonly Newcomer[]): void {
+  for (const { id, peerUrl } of newcomers) {
+    const twin = newcomers.find((other) => other.id === id && other.peerUrl !== peerUrl);
+    if (twin === undefined) continue;
+    const message = `${peerUrl} and ${twin.peerUrl} have the same id, ${idText(id)}: name each replica only once. If these are two replicas, their data directories are copies, such as from a disk image: start them with empty ones`;
+    throw new CliError(exitCodes.usage, message);
+  }
 }
 
 export async function moveLeader(context: CommandContext, text: string | undefined): Promise<void> {

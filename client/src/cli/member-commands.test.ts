@@ -340,6 +340,14 @@ test("a change reaches a leader whose connection takes more than 2 s to open", a
   expect([code, shapes()]).toEqual([0, [["a:voter", "b:voter"]]]);
 });
 
+test("set names two blank replicas that have the same id, as those from one disk image do", async () => {
+  const twin = await new FakeReplica(undefined, newcomer.hooks).start();
+  onTestFinished(() => twin.stop());
+  const { code, stderr } = await rstore("member", "set", "a", newcomer.url, twin.url);
+  expect([code, changes.length]).toEqual([2, 0]);
+  expect(stderr).toContain(`${newcomer.url} and ${twin.url} have the same id`);
+});
+
 test("add refuses a blank replica that has the id of a voter, as one from the same disk image does (B1)", async () => {
   members.push(voter(4n, "twin", "http://twin:1"));
   newcomer.hooks.membership!.getIdentity = () => identity({});
