@@ -6,6 +6,7 @@ import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import { expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import type { Client } from "./client.ts";
+import * as pauses from "./pause.ts";
 import { readBackup } from "./read-backup.ts";
 import { clientOf, closedUrl, ends, failure, replica } from "./testing/client-harness.ts";
 import { type FakeReplica, wireError } from "./testing/fake-replica.ts";
@@ -57,6 +58,20 @@ test("a copy whose replica failed starts again without rests, since replicas may
   });
   expect(await partsFrom([only])).toEqual(["begin", "begin", 7n]);
   expect(rests).toEqual([true, false]);
+});
+
+test("the pauses grow if a backup breaks off again and again", async () => {
+  const only = await replica({
+    async *readBackup() {
+      yield create(ReadBackupResponseSchema, { part: { case: "begin", value: {} } });
+      if (pausesMs.length < 9) throw wireError(Reason.NOT_READY, Outcome.NOT_APPLIED);
+    },
+  });
+  const pausesMs: number[] = [];
+  vi.spyOn(pauses, "pause").mockImplementation(async (ms) => void pausesMs.push(ms));
+  ends.push(() => vi.restoreAllMocks());
+  await partsFrom([only]);
+  expect(pausesMs).toEqual([10, 20, 40, 80, 160, 320, 640, 1000, 1000]);
 });
 
 test.each([

@@ -14,6 +14,8 @@ import { canceled, pause } from "./pause.ts";
 import { finalError } from "./resume.ts";
 import { backoffMs, passes } from "./retry.ts";
 
+const FIRST_BREAK_PAUSE_MS = 10;
+
 export type BackupPart = ReadBackupResponse["part"];
 
 interface ReadBackupOptions {
@@ -46,6 +48,7 @@ export async function* readBackup(
   /** Before the first answer nobody knows who leads. Reading from the leader would cost the writers most. */
   let maySwitch = endpoints.leaderUrl === undefined && endpoints.urls.length > 1;
   let withoutRests = false;
+  let breaks = 0;
   /** The error since the last part that explains most. */
   let failure: Failure | undefined;
   const damagedUrls = new Set<string>();
@@ -88,16 +91,18 @@ export async function* readBackup(
         await calls.discoverIfAlone(ending);
         if (endpoints.urls.every((url) => damagedUrls.has(url))) throw finalError(error);
       }
+      let afterMs = backoffMs(attempts, Math.random());
       if (attempts === 0) {
         // The remaining URLs may name the damaged member, too, which is about to end.
         const waitMs = isDamaged ? timeoutMs : patienceMs;
         untilMs = performance.now() + waitMs;
+        // A full member ends each backup after its first parts, until it has removed its compacted history.
+        afterMs = Math.min(FIRST_BREAK_PAUSE_MS * 2 ** breaks++, waitMs / 10);
         onBreak?.(endpoint.url, error.message, waitMs);
       }
       endpoints.failed(endpoint, performance.now());
       const weight = weightOf(error, endpoint);
       if (failure === undefined || weight >= failure.weight) failure = { error, weight };
-      const afterMs = backoffMs(Math.max(1, attempts), Math.random());
       if (performance.now() + afterMs > untilMs) throw finalError(failure.error);
       await pause(afterMs, ending);
     } finally {
