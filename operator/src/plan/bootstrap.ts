@@ -1,5 +1,5 @@
 import type { BootstrapStatus } from "../api/v1alpha1/types.ts";
-import { explainRejected, explainStuck } from "./explain-stuck.ts";
+import { explainRejected, explainStuck, explainUnreachableNodes } from "./explain-stuck.ts";
 import { isLeaderless, LEADERLESS_GRACE_SECONDS, planLeaderlessRestart } from "./leaderless-restart.ts";
 import type { Slot } from "./observation.ts";
 import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
@@ -59,7 +59,9 @@ function explainWaiting(view: View, slots: readonly number[]): readonly Finding[
     return reason !== undefined && reason !== "Starting";
   });
   const reason = view.slot(waiting[0] ?? -1)?.replica?.waiting;
-  if (reason === undefined || reason === "Starting") return explainStuckSlots(view, slots);
+  if (reason === undefined || reason === "Starting") {
+    return [...explainStuckSlots(view, slots), ...explainUnreachableNodes(view, slots)];
+  }
   const message = `processes are not running: ${describeSlots(view, waiting)}`;
   return [trouble(`Pod${reason}`, message)];
 }
@@ -125,7 +127,10 @@ function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: r
   const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => view.slot(index));
   const isSilent = asked.some((slot) => slot === undefined || slot.report.kind === "silent");
   const first = `member ${bootstrap.memberId}, the first of cluster ${bootstrap.clusterId}`;
-  if (isSilent) return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`)] };
+  if (isSilent) {
+    const troubles = explainUnreachableNodes(view, [...asked.keys()]);
+    return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`), ...troubles] };
+  }
   const message = `no slot has the disk of ${first}. A second cluster is never bootstrapped: restore the volume, or delete the resource and its claims to start again`;
   return { steps, findings: [trouble("BootstrapMemberLost", message)] };
 }

@@ -19,6 +19,22 @@ export function explainRejected(view: View, slots: readonly number[]): Finding |
   return trouble("PodRejected", message);
 }
 
+/** Reports silent processes on unreachable nodes. Their pods keep their last status, and Kubernetes does not move them. */
+export function explainUnreachableNodes(view: View, slots: readonly number[]): readonly Finding[] {
+  const unreachable = slots.filter((index) => {
+    const slot = view.slot(index);
+    return slot?.report.kind === "silent" && slot.node.state === "unreachable";
+  });
+  if (unreachable.length === 0) return [];
+  const problem =
+    unreachable.length === 1
+      ? `the node of slot ${unreachable[0]} is unreachable`
+      : `the nodes of slots ${unreachable.join(", ")} are unreachable`;
+  const advice =
+    "If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service";
+  return [trouble("NodeUnreachable", `${problem}. ${advice}`)];
+}
+
 /**
  * Reports a start that is in progress, or a process that has just fallen silent. After 25 Events of a StatefulSet,
  * Kubernetes sends one in five minutes, so a refusal of the pod may be unknown for that long.

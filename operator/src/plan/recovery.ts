@@ -1,6 +1,7 @@
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, RecoveryStatus } from "../api/v1alpha1/types.ts";
+import { explainUnreachableNodes } from "./explain-stuck.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
 import { isLastOfMajority } from "./membership.ts";
 import type { Slot } from "./observation.ts";
@@ -216,9 +217,11 @@ function updateMute(view: View, mute: readonly Slot[]): readonly Step[] {
 
 /** Keeps a process on every disk that is left, since the store may have been stopped during the recovery. */
 export function planRecovery(view: View, recovery: RecoveryStatus): Outcome {
-  const count = Math.max(...recovery.disks.map(({ slot }) => slot)) + 1;
+  const slots = recovery.disks.map(({ slot }) => slot);
+  const count = Math.max(...slots) + 1;
   const steps = startSlots(view, count, "the recovery needs a process in this slot");
-  return mergeOutcomes([{ steps }, continueRecovery(view, recovery)]);
+  const findings = explainUnreachableNodes(view, slots);
+  return mergeOutcomes([{ steps }, continueRecovery(view, recovery), { findings }]);
 }
 
 /** Begins the new cluster with the chosen disk, and then resets the other disks for new members. */

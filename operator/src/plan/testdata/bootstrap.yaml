@@ -369,3 +369,45 @@ conditions:
   Available: "False PodUnschedulable: the cluster is not bootstrapped yet: processes are not running: slot 1 (Unschedulable); spec.replicas is 1, but the volumes above may hold a cluster: they have to be checked first"
   Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 1 (Unschedulable)"
   Degraded: "True PodUnschedulable: processes are not running: slot 1 (Unschedulable); spec.replicas is 1, but the volumes above may hold a cluster: they have to be checked first"
+---
+title: "the node of an unchecked disk is unreachable: it is reported"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null }
+  slots:
+    - { says: silent 900, node: unreachable 900 }
+    - { says: blank b }
+    - { says: blank c }
+steps: []
+conditions:
+  Available: "False NodeUnreachable: the cluster is not bootstrapped yet: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 0"
+  Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "the node of the first member is unreachable: it is reported"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots:
+    - { says: silent 900, node: unreachable 900 }
+    - { says: blank b }
+    - { says: blank c }
+steps: []
+conditions:
+  Available: "False NodeUnreachable: the cluster is not bootstrapped yet: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+  Progressing: "True Bootstrapping: waiting for member a, the first of cluster c1"
+  Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "an adoption waits for unreachable nodes: they are reported"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null }
+  slots:
+    - { says: member a }
+    - { says: silent 900, node: unreachable 900 }
+    - { says: silent 900, node: unreachable 900 }
+steps: []
+conditions:
+  Available: "False NodeUnreachable: the cluster on the disks is not adopted yet: the nodes of slots 1, 2 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "True NodeUnreachable: the nodes of slots 1, 2 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"

@@ -424,3 +424,31 @@ conditions:
   Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: 'True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The folder store/ was lost or damaged in slot 0, and has to be fetched from another member first: see "When the majority is lost" in docs/guide/troubleshooting.md'
+---
+title: "the node of the recovery is unreachable: it is reported"
+given:
+  spec: { replicas: 3 }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: silent 900, node: unreachable 900, replica: Starting, restores: true }
+    - { says: blank b2 }
+    - { says: blank c2 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0 (Starting), 1, 2"
+  Progressing: "True Recovering: the disk in slot 0 (Starting) is being recovered"
+  Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "the node of another disk that is left is unreachable: it is reported"
+given:
+  spec: { replicas: 5 }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: d, name: store-3, slot: 3, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: e, name: store-4, slot: 4, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-99, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 99 }, { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: foreign x, restores: true }
+    - { says: silent 900, node: unreachable 900 }
+  configuration: { voters: a }
+steps: []
+conditions:
+  Available: "True Serving: 0 of 1 voters are alive and caught up"
+  Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 1"
+  Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"

@@ -167,3 +167,17 @@ given:
   configuration: { voters: a b c }
   slots: [ { says: member a, restores: true }, { says: member b }, { says: member c } ]
 steps: []
+---
+title: "the node of the restore is unreachable: it is reported"
+given:
+  spec: { replicas: 3, restores: true }
+  status: { clusterId: null, restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  slots:
+    - { says: silent 900, node: unreachable 900, replica: Starting, restores: true }
+    - { says: blank b }
+    - { says: blank c }
+steps: []
+conditions:
+  Available: "False NodeUnreachable: the cluster is not bootstrapped yet: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+  Progressing: "True Restoring: the backup is being restored in slot 0"
+  Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
