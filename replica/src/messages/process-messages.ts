@@ -87,7 +87,7 @@ export const processMessages = defineMessages({
     level: "info",
     text: "has joined the cluster and has a vote",
     fields: {},
-    meaning: "With `--join`, the replica has become a voter.",
+    meaning: "With `--join`, the replica is a voter and knows the leader. Logged again after each start.",
     action: NOTHING_TO_DO,
   },
   "replica.leave.failed": {

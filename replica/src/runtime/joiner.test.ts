@@ -16,7 +16,7 @@ function createJoiner(api: object, answer: object, left?: bigint) {
   const remove = vi.fn(async () => {});
   const readFile = async () => (left === undefined ? undefined : Buffer.from(formatId(left)));
   const joiner = new Joiner({
-    api: { setOtherCluster() {}, ...api } as unknown as Replica,
+    api: { setOtherCluster() {}, answerState: () => ({ leaderId: 1n }), ...api } as unknown as Replica,
     call: (() =>
       answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer)) as unknown as CallPeerPort,
     config: { dataDir: "data", join: "http://a.example:4101", joinToken: "" },
@@ -44,6 +44,23 @@ test("a replica that was added, and that no leader reaches at its advertised URL
     peerUrl: "http://a.example:4101",
     why: expect.stringContaining("has not reached it at http://d.example since"),
   });
+});
+
+test("a replica that got its vote just before a crash says so once, when it has found the leader", async () => {
+  const state = { leaderId: 0n };
+  const api = {
+    identity: () => ({ ...identity, clusterId: 1n }),
+    status: () => ({ role: "follower" }),
+    answerState: () => state,
+  };
+  const { joiner, clock, record } = createJoiner(api, {});
+  joiner.start();
+  await clock.idle(3_000);
+  expect(record).not.toHaveBeenCalled();
+  state.leaderId = 1n;
+  await clock.idle(3_000);
+  joiner.stop();
+  expect(record.mock.calls).toEqual([["replica.joined", {}]]);
 });
 
 test("a bootstrap is refused while another replica in --join is being bootstrapped (B3)", async () => {

@@ -2,7 +2,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { formatId } from "@rstore/proto/words/ids";
 import type { Logger } from "../log.ts";
-import type { MemberId } from "../raft/types.ts";
+import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import type { Clock } from "./clock.ts";
@@ -51,7 +51,7 @@ export class Joiner {
   /** The leader, as the last answer named it. */
   #leaderPeerUrl = "";
   #next = 0;
-  #isJoining = false;
+  #hasLoggedVote = false;
   /** When a leader first answered that this replica, which is still blank, is a learner. */
   #addedMs: number | undefined;
   #nextCompareMs = 0;
@@ -128,14 +128,12 @@ export class Joiner {
       }
       const { role } = api.status();
       const isBlank = clusterId === 0n;
-      if (isBlank || role === "learner") this.#isJoining = true;
-      // A member that is starting or recovering its store has a cluster and no role.
-      else if (role === "uninitialized") return;
-      else {
-        if (this.#isJoining) log.record("replica.joined", {});
-        this.#isJoining = false;
+      if (!isBlank && role !== "learner") {
+        // A member that is starting or recovering its store has a cluster and no role.
+        if (role !== "uninitialized") this.#logVote();
         return;
       }
+      this.#hasLoggedVote = false;
       peerUrl = this.#choose(identity.peerUrl);
       if (peerUrl === "") return;
       const token = config.joinToken;
@@ -153,6 +151,14 @@ export class Joiner {
       this.#leaderPeerUrl = "";
       log.record("replica.join.waits", { peerUrl, why: whyNotJoined(error) });
     }
+  }
+
+  /** Also after a restart, since the previous process may have ended between its promotion and this line. */
+  #logVote(): void {
+    const { api, log } = this.#parts;
+    if (this.#hasLoggedVote || api.answerState().leaderId === NO_MEMBER) return;
+    this.#hasLoggedVote = true;
+    log.record("replica.joined", {});
   }
 
   /**
