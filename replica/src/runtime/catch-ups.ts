@@ -39,15 +39,19 @@ export class CatchUps {
     this.#followers.set(peer, { lackedBytes: log.bytesAfter(index), index, progressMs: clock.nowMs() });
   }
 
+  /** The indexes after which followers need the log, as of the last `update`. */
+  get indexes(): bigint[] {
+    return Array.from(this.#followers.values(), ({ index }) => index);
+  }
+
   /**
-   * Returns the indexes after which followers still need the log. Forgets those that have caught up or stalled, and those
-   * whose lag has grown by more than `growthMaxBytes`: a follower that is slower than the writes would only fill the disk.
+   * Forgets followers that have caught up or stalled, and those whose lag has grown by more than `growthMaxBytes`: a
+   * follower that is slower than the writes would only fill the disk.
    */
-  follow(growthMaxBytes: number): bigint[] {
+  update(growthMaxBytes: number): void {
     for (const [peer, catchUp] of this.#followers) {
       if (!this.#continues(peer, catchUp, growthMaxBytes)) this.#followers.delete(peer);
     }
-    return Array.from(this.#followers.values(), ({ index }) => index);
   }
 
   #continues(peer: MemberId, catchUp: CatchUp, growthMaxBytes: number): boolean {

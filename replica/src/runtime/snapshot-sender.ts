@@ -225,13 +225,14 @@ export class SnapshotSender {
     return this.#offered.size;
   }
 
-  /** The indexes after which followers need the log. For `growthMaxBytes` see {@link CatchUps.follow}. */
+  /** The indexes after which followers need the log. For `growthMaxBytes` see {@link CatchUps.update}. */
   pinnedIndexes(growthMaxBytes: number): bigint[] {
     const { clock, source } = this.#parts;
     const isOffered = [...this.#offered.values()].some(({ isInstalled }) => !isInstalled);
     const inUse = isOffered || this.#awaited.size > 0 || clock.nowMs() < this.#freshUntilMs;
     const copies = [this.#makingFrom, inUse ? source.current()?.snapshot.index : undefined];
-    return [...copies.filter((index) => index !== undefined), ...this.#catchUps.follow(growthMaxBytes)];
+    this.#catchUps.update(growthMaxBytes);
+    return [...copies.filter((index) => index !== undefined), ...this.#catchUps.indexes];
   }
 }
 
