@@ -54,6 +54,7 @@ export class RandomStore extends Replica {
   ) {
     const backend = base?.fork() ?? new MemoryBackend();
     const machine = new StateMachine({
+      diskDeadlineMs: 30_000,
       store: Object.assign(backend, {
         commit: async (writes: Parameters<MemoryBackend["write"]>[0]) => backend.write(writes),
       }) as unknown as DurableStore,

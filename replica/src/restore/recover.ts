@@ -21,7 +21,7 @@ export async function recover(
     const directory = await RestoredDirectory.create(config, failed);
     try {
       const { operations, store } = survivor.applier;
-      const machine = { store, holdHistory: () => () => {} };
+      const machine = { store, history: { hold: () => () => {} } };
       const reader = new HistoryReader({ machine, isFull: () => false, limits }, 0n);
       for (let isMore = true; isMore; ) {
         const changes: EventRecord[] = [];

@@ -125,7 +125,9 @@ export const configSchema = z.object({
     .describe("bytes of log kept for a follower that catches up by a snapshot"),
   flushBytes: bytes
     .default(16 * MIB)
-    .describe("applied changes are written to store/ when they reach this size, and at 64MiB at the latest"),
+    .describe(
+      "applied changes are written to store/ at this size (at most 64MiB), or earlier to keep flushes short",
+    ),
   flushIntervalMs: milliseconds
     .default(200)
     .describe("applied changes are written to store/ at least this often"),

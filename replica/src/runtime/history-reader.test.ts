@@ -32,7 +32,9 @@ class Source {
     this.random = new SeededRandom(seed);
   }
 
-  holdHistory(): () => void {
+  readonly history = this;
+
+  hold(): () => void {
     this.holds++;
     return () => {
       this.holds--;
@@ -219,7 +221,7 @@ describe("the history that a backup reads while the store changes", () => {
     const source = new Source(1);
     while (source.store.revision < 50n) source.change();
     while (source.store.compactStep(BUDGET));
-    const machine = { store: source.store, holdHistory: () => source.holdHistory() };
+    const machine = { store: source.store, history: source };
     let isFull = false;
     const reader = new HistoryReader({ machine, isFull: () => isFull, limits }, 0n);
     reader.step(() => {});

@@ -5,6 +5,7 @@ import type { Revision } from "../mvcc/history.ts";
 import type { StateFilter } from "../mvcc/state-filter.ts";
 import { StepMeter } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
+import type { HistoryRemoval } from "./history-removal.ts";
 import { storageRefusal } from "./lifecycle-errors.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { revisionRefusalError } from "./long-reads.ts";
@@ -14,7 +15,7 @@ import type { StateMachine } from "./state-machine.ts";
 type Visit = Parameters<HistoryCursor["step"]>[0];
 
 interface HistoryReaderParts {
-  readonly machine: Pick<StateMachine, "store" | "holdHistory">;
+  readonly machine: Pick<StateMachine, "store"> & { readonly history: Pick<HistoryRemoval, "hold"> };
   /** Whether the disk is so full that compacted history must be removed. */
   readonly isFull: () => boolean;
   readonly log?: Logger | undefined;
@@ -59,7 +60,7 @@ export class HistoryReader implements HistoryCursor {
     if (!isWhole && (main > this.#next.main || (main === this.#next.main && sub > 0))) {
       throw revisionRefusalError({ reason: "compacted", compactedRevision: store.compactedRevision });
     }
-    this.#release = parts.machine.holdHistory(() => {
+    this.#release = parts.machine.history.hold(() => {
       this.#isEnded = true;
     });
   }

@@ -30,7 +30,11 @@ function idleParts(change: object): Parts {
     isLeader: () => true,
     snapshotSender: { tick: () => {}, pinnedIndexes: () => [] },
     clock: { nowMs: () => 0 },
-    machine: { store: new Store(new MemoryBackend()), durableAppliedIndex: 0n, endHistoryHolds: () => {} },
+    machine: {
+      store: new Store(new MemoryBackend()),
+      durableAppliedIndex: 0n,
+      history: { endHolds: () => {} },
+    },
     compactor: { tick: () => {} },
     clusterVersion: { applied: 1, tick: () => {} },
     status: () => statusWith({ id: 2n, match: 8n }, { id: 3n, match: 9n }),
@@ -77,7 +81,7 @@ test("a member keeps no history for backups when its disk gets low", async () =>
   const ended: string[] = [];
   for (const state of ["ok", "low", "full"]) {
     const disk = { check: async () => {}, report: { state } };
-    const machine = { ...idleParts({}).machine, endHistoryHolds: () => void ended.push(state) };
+    const machine = { ...idleParts({}).machine, history: { endHolds: () => void ended.push(state) } };
     await handOversUntil(0, { disk, machine });
   }
   expect(ended).toEqual(["low", "full"]);

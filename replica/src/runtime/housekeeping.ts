@@ -132,7 +132,7 @@ export class Housekeeping {
     disk
       .check()
       .then(() => {
-        if (disk.report.state !== "ok") machine.endHistoryHolds();
+        if (disk.report.state !== "ok") machine.history.endHolds();
         return this.#maybeHandOver(nowMs);
       })
       .catch(failed);

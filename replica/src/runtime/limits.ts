@@ -142,6 +142,16 @@ export const limits = {
   scanStepMaxKeys: 1000,
   /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,
+  /** That number at the start of a compaction, and on the slowest disks. */
+  flushMinRemovals: 32,
+  /** The time that removals may add to a flush. Writes to the log can wait as long. */
+  removalExtraMs: 200,
+  /** Applied changes that a flush may contain after a start, and on the slowest disks. */
+  flushMinBytes: 1024 * 1024,
+  /** The time that more changes may add to a flush. */
+  flushExtraMs: 2000,
+  /** Flushes that take more than this fraction of the disk deadline are made smaller. */
+  flushDeadlineShare: 1 / 4,
   /** Disk space that the removal of one record may need at first, because the store copies each page that it changes. */
   removalBytes: 4096,
   /** While compacted history is being removed, the flush interval is at most this long. */

@@ -58,7 +58,7 @@ test.each([
   await writes.write(puts, options);
   await writes.write([{ type: "compact", revision: store.revision }], options);
 
-  const release = machine.holdHistory(() => {});
+  const release = machine.history.hold(() => {});
   await writes.write(puts, options);
   expect(store.overlay.event(2, 0)).toBeDefined();
   release();
@@ -97,12 +97,12 @@ test("history that a backup still needs is removed when the disk is nearly full,
     const { machine } = member;
     const reader = new HistoryReader({ machine, isFull: () => false, limits }, 0n);
     // There is no compacted history yet, so the backup continues.
-    machine.endHistoryHolds();
+    machine.history.endHolds();
     const put = anyPut();
     await member.writes.write([put, put, put, put, put], { deadlineMs: soon(), forward: false });
     await expect.poll(() => machine.store.compactedRevision, { timeout: 10_000 }).toBe(4n);
     expect(machine.store.compactionPending).toBe(true);
-    machine.endHistoryHolds();
+    machine.history.endHolds();
     await expect.poll(() => machine.store.compactionPending, { timeout: 10_000 }).toBe(false);
     expect(() => reader.step(() => {})).toThrow("too little space");
     reader.close();

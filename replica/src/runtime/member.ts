@@ -156,6 +156,7 @@ export class Member {
       flushBytes: config.flushBytes,
       flushRoomBytes: () => disk.report.freeBytes * limits.flushDiskShare,
       flushIntervalMs: config.flushIntervalMs,
+      diskDeadlineMs: config.diskDeadlineMs,
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,
       logLastIndex: directory.log.lastIndex(),

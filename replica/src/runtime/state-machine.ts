@@ -5,6 +5,8 @@ import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import type { DurableStore } from "../storage/types.ts";
 import type { Clock } from "./clock.ts";
+import { FlushBudget } from "./flush-budget.ts";
+import { HistoryRemoval } from "./history-removal.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
 
@@ -15,6 +17,8 @@ interface StateMachineParts {
   /** The disk space that one flush may take. */
   readonly flushRoomBytes: () => number;
   readonly flushIntervalMs: number;
+  /** A flush that takes this long ends the process. */
+  readonly diskDeadlineMs: number;
   /** A slower flush is logged. */
   readonly slowFlushMs: number;
   readonly log?: Logger;
@@ -30,25 +34,34 @@ interface StateMachineParts {
   readonly limits: RuntimeLimits;
 }
 
+/** Applying waits while the budget of bytes is spent, so it grows quickly. */
+const BYTES_GROWTH = 4;
+
 /** The applier, and the flushes of its changes to disk. */
 export class StateMachine {
+  readonly history: HistoryRemoval;
   readonly #parts: StateMachineParts;
+  /** In bytes of the overlay. */
+  readonly #budget: FlushBudget;
   #applier: Applier;
   #flushing: Promise<void> | undefined;
   #dirtySinceMs: number | undefined;
   /** Set while the store is being replaced. Nothing may be committed then. */
   #paused = false;
-  readonly #historyHolds = new Set<{ readonly ended: () => void }>();
-  /** Records of compacted history that the next flush may still remove. */
-  #removalsLeft = 0;
-  /** The history that writes have added during a compaction, measured in steps of compaction that are still to run. */
-  #stepsOwed = 0;
-  /** Records that these steps have added to the next flush. */
-  #extraRemovals = 0;
 
   constructor(parts: StateMachineParts) {
     this.#parts = parts;
-    this.#removalsLeft = parts.limits.flushMaxRemovals;
+    const { flushRoomBytes, diskDeadlineMs, limits } = parts;
+    const flushMaxMs = diskDeadlineMs * limits.flushDeadlineShare;
+    this.history = new HistoryRemoval({ store: () => this.store, flushRoomBytes, flushMaxMs, limits });
+    this.#budget = new FlushBudget({
+      min: limits.flushMinBytes,
+      afterIdle: limits.flushMinBytes * BYTES_GROWTH,
+      max: Number.POSITIVE_INFINITY,
+      growth: BYTES_GROWTH,
+      extraMs: limits.flushExtraMs,
+      totalMs: flushMaxMs,
+    });
     this.#applier = this.#load();
   }
 
@@ -95,36 +108,8 @@ export class StateMachine {
     return this.#applier.durableAppliedIndex;
   }
 
-  /**
-   * Keeps compacted history on this member's disk until the returned function is called, or until the disk needs the
-   * space: then `ended` is called. Readers don't see a difference, and other members are not affected.
-   */
-  holdHistory(ended: () => void): () => void {
-    const hold = { ended };
-    this.#historyHolds.add(hold);
-    return () => {
-      this.#historyHolds.delete(hold);
-    };
-  }
-
-  /** For a disk with little space. A backup whose caller reads nothing more would fill it. */
-  endHistoryHolds(): void {
-    if (!this.store.compactionPending) return;
-    for (const { ended } of this.#historyHolds) ended();
-    this.#historyHolds.clear();
-  }
-
-  get #hasRemovableHistory(): boolean {
-    return this.store.compactionPending && this.#historyHolds.size === 0;
-  }
-
-  /** Each removal may read a page that is not in memory, so a flush has few of them and doesn't take long. */
-  get #removesHistory(): boolean {
-    return this.#hasRemovableHistory && this.#removalsLeft > 0;
-  }
-
   canApply(): boolean {
-    return !this.#applier.overlayFull;
+    return !this.#applier.overlayFull && this.store.overlay.activeBytes < this.#budget.amount;
   }
 
   /** Returns undefined if the entry needs another step. */
@@ -135,11 +120,7 @@ export class StateMachine {
     const { overlay } = this.store;
     const { activeEvents, activeBytes } = overlay;
     const applied = this.#applier.applyStep(entry);
-    if (this.#hasRemovableHistory) {
-      this.#stepsOwed +=
-        (overlay.activeEvents - activeEvents) / limits.scanStepMaxKeys +
-        (overlay.activeBytes - activeBytes) / limits.scanStepMaxBytes;
-    }
+    this.history.added(overlay.activeEvents - activeEvents, overlay.activeBytes - activeBytes);
     if (this.store.compactedRevision !== compactedBefore) metrics.compactions.increment();
     const tookMs = clock.nowMs() - startMs;
     metrics.applyDuration.observe(tookMs / 1000);
@@ -152,59 +133,35 @@ export class StateMachine {
   dueMs(nowMs: number): number {
     const { limits } = this.#parts;
     if (this.#flushing !== undefined || this.#paused) return Number.POSITIVE_INFINITY;
-    if (this.#removesHistory) return nowMs + limits.tickMs;
+    if (this.history.isDue) return nowMs + limits.tickMs;
     return this.#dirtySinceMs === undefined ? Number.POSITIVE_INFINITY : this.#dirtySinceMs + this.#waitMs;
   }
 
   /** How long changes wait for a flush. Each flush removes little history, so a long interval would keep a store full. */
   get #waitMs(): number {
     const { flushIntervalMs, limits } = this.#parts;
-    const hasRemovals = this.#removalsLeft < limits.flushMaxRemovals;
-    return hasRemovals ? Math.min(flushIntervalMs, limits.removalFlushMaxMs) : flushIntervalMs;
+    return this.history.hasStepped ? Math.min(flushIntervalMs, limits.removalFlushMaxMs) : flushIntervalMs;
   }
 
   /** Starts a flush if there are enough changes or they have waited long enough, and removes some compacted history. */
   tick(nowMs: number): void {
-    const { flushBytes, flushRoomBytes, limits } = this.#parts;
+    const { flushBytes, flushRoomBytes } = this.#parts;
     if (this.#paused) return;
-    this.#keepUpWithWrites(nowMs);
+    // Removals may shrink the overlay, but only the end of a flush resumes applying.
+    const isFull = !this.canApply();
+    if (this.history.keepUp()) this.#dirtySinceMs ??= nowMs;
     if (this.#flushing !== undefined) return;
-    if (this.#removesHistory) {
-      const maxRecords = Math.min(limits.scanStepMaxKeys, this.#removalsLeft);
-      this.#removalsLeft -= maxRecords;
-      this.store.compactStep({ maxRecords, maxBytes: limits.scanStepMaxBytes });
+    if (this.history.isDue) {
+      this.history.step();
       this.#dirtySinceMs ??= nowMs;
     }
     if (this.#dirtySinceMs === undefined) return;
     // A large value needs adjacent free pages. If the store has none, its file grows, so the disk must have room for
     // the flush.
     const enoughBytes = Math.min(flushBytes, flushRoomBytes());
-    // A full overlay stops applying, so it never reaches a larger `flushBytes`.
-    const isEnough = this.store.overlay.activeBytes >= enoughBytes || this.#applier.overlayFull;
+    // Once applying has stopped, the overlay never reaches a larger `flushBytes`.
+    const isEnough = this.store.overlay.activeBytes >= enoughBytes || isFull || !this.canApply();
     if (isEnough || nowMs - this.#dirtySinceMs >= this.#waitMs) void this.#startFlush();
-  }
-
-  /**
-   * Removes as much compacted history as writes have added. Writes can exceed any fixed pace, and would then fill the store.
-   * This also runs during a flush, because under load one flush follows another.
-   */
-  #keepUpWithWrites(nowMs: number): void {
-    const { scanStepMaxKeys, scanStepMaxBytes } = this.#parts.limits;
-    while (this.#stepsOwed >= 1 && this.#mayKeepUp && !this.#applier.overlayFull) {
-      this.#stepsOwed -= 1;
-      const { activeRecords } = this.store.overlay;
-      this.store.compactStep({ maxRecords: scanStepMaxKeys, maxBytes: scanStepMaxBytes });
-      this.#extraRemovals += this.store.overlay.activeRecords - activeRecords;
-      this.#dirtySinceMs ??= nowMs;
-    }
-    if (!this.#mayKeepUp) this.#stepsOwed = 0;
-  }
-
-  /** Removals need space before they free any. So on a nearly full disk only the fixed pace remains (B11). */
-  get #mayKeepUp(): boolean {
-    const { flushRoomBytes, limits } = this.#parts;
-    const removals = limits.flushMaxRemovals + this.#extraRemovals;
-    return this.#hasRemovableHistory && removals * limits.removalBytes < flushRoomBytes();
   }
 
   /** Writes everything to disk. No more is written until `reload`. */
@@ -221,11 +178,10 @@ export class StateMachine {
   }
 
   #startFlush(): Promise<void> {
-    const { store, failed, flushed, clock, metrics, log, slowFlushMs, limits } = this.#parts;
+    const { store, failed, flushed, clock, metrics, log, slowFlushMs } = this.#parts;
     const applier = this.#applier;
     this.#dirtySinceMs = undefined;
-    this.#removalsLeft = limits.flushMaxRemovals;
-    this.#extraRemovals = 0;
+    const removalsFlushed = this.history.flushStarts();
     const batch = applier.freeze();
     if (batch === undefined) return Promise.resolve();
     const startMs = clock.nowMs();
@@ -233,6 +189,8 @@ export class StateMachine {
       applier.release();
       this.#flushing = undefined;
       const tookMs = clock.nowMs() - startMs;
+      this.#budget.flushed(batch.bytes, tookMs);
+      removalsFlushed(tookMs);
       metrics.storeFlushDuration.observe(tookMs / 1000);
       if (tookMs >= slowFlushMs) log?.record("flush.slow", { target: "store", tookMs, entries: undefined });
       flushed();

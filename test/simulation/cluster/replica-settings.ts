@@ -111,7 +111,11 @@ function drawLimits(shape: Shape, random: Random): RuntimeLimits {
   };
   // With tiny entries, a few writes are a backlog, in which they pass each other.
   const backlog = { writeWindowMinBytes: 200, passingAfterMs: 1, smallWriteMaxBytes: 80 };
-  return drawn.entryTargetBytes === 200 ? { ...drawn, ...backlog } : drawn;
+  return {
+    ...drawn,
+    ...(drawn.entryTargetBytes === 200 && backlog),
+    ...(drawn.applyTurnMaxBytes === 100 && { flushMinBytes: 2000, flushMinRemovals: 4 }),
+  };
 }
 
 /** A third of a heartbeat, because most events of an idle cluster are ticks. */

@@ -1,0 +1,45 @@
+import { expect, test } from "vitest";
+import { FlushBudget } from "./flush-budget.ts";
+
+const rules = { min: 10, afterIdle: 40, max: 1000, growth: 2, extraMs: 100, totalMs: 5000 };
+
+/** The budget after many flushes that use all of it. */
+function settled(budget: FlushBudget, baseMs: number, eachMs: number): number {
+  for (let flush = 0; flush < 50; flush++) budget.flushed(budget.amount, baseMs + eachMs * budget.amount);
+  return budget.amount;
+}
+
+test.each([
+  { disk: "a fast disk", baseMs: 0, eachMs: 0, amount: 1000 },
+  { disk: "a disk with a long delay", baseMs: 2000, eachMs: 0.1, amount: 1000 },
+  { disk: "a disk with little throughput", baseMs: 0, eachMs: 2, amount: 65 },
+  { disk: "a disk that is near its deadline", baseMs: 0, eachMs: 500, amount: 10 },
+])("on $disk the budget becomes $amount, also if the disk was fast before", ({ baseMs, eachMs, amount }) => {
+  expect(settled(new FlushBudget(rules), baseMs, eachMs)).toBe(amount);
+  const budget = new FlushBudget(rules);
+  settled(budget, 15, 0.5);
+  expect(settled(budget, baseMs, eachMs)).toBe(amount);
+});
+
+test("the budget starts small, and grows step by step", () => {
+  const budget = new FlushBudget(rules);
+  expect(budget.amount).toBe(10);
+  budget.flushed(10, 1);
+  expect(budget.amount).toBe(20);
+});
+
+test("one slow flush at the start does not permit slow flushes later", () => {
+  const budget = new FlushBudget(rules);
+  budget.flushed(10, 2000);
+  expect(settled(budget, 0, 2)).toBeLessThan(100);
+});
+
+test.each([
+  { tookMs: 1, amount: 40 },
+  { tookMs: 101, amount: 10 },
+])("a small flush of $tookMs ms resets the budget to $amount", ({ tookMs, amount }) => {
+  const budget = new FlushBudget(rules);
+  settled(budget, 1, 0);
+  budget.flushed(9, tookMs);
+  expect(budget.amount).toBe(amount);
+});
