@@ -51,7 +51,8 @@ function unrevisedOf({ access, leases }: Pick<StateReads, "access" | "leases">) 
 }
 
 /** A backup as the command line reports it, and what the store had besides keys when it was made. */
-interface Made extends ReturnType<typeof unrevisedOf> {
+interface Made {
+  readonly unrevised: ReturnType<typeof unrevisedOf>;
   readonly name: string;
   readonly afterRevision: number;
   readonly revision: number;
@@ -98,7 +99,7 @@ class BackedUp {
     // Two backups of a millisecond would have the same name.
     this.store.nowMs += 1;
     vi.setSystemTime(this.store.nowMs);
-    const state = { timeMs: this.store.nowMs, ...unrevisedOf(this.store) };
+    const state = { timeMs: this.store.nowMs, unrevised: unrevisedOf(this.store) };
     const kind = this.#random.chance(0.8) ? ["--incremental"] : [];
     const words = ["--endpoints", url, "-o", "json", "backup", "create", this.#folder, ...kind];
     const { stdout, stderr } = await runCli(words);
@@ -198,12 +199,11 @@ class BackedUp {
     const end = Math.min(...used.map((one) => one.revision));
     const possible = used.filter((one) => one.revision === end);
     const last = possible.findLast(({ timeMs }) => timeMs <= wantedMs) ?? possible[0]!;
-    const found = unrevisedOf(restored);
-    expect(found.rules).toEqual(last.rules);
     const keys = [...store.live({ start: new Uint8Array(0), end: new Uint8Array(0) })];
     const attached = keys.map(({ state }) => state.lease).filter((lease) => lease !== 0n);
-    expect(found.leases).toEqual([...new Set([...last.leases, ...attached])].sort());
-    for (const lease of found.leases) {
+    const leases = [...new Set([...last.unrevised.leases, ...attached])].sort();
+    expect(unrevisedOf(restored)).toEqual({ ...last.unrevised, leases });
+    for (const lease of leases) {
       const own = keys.filter(({ state }) => state.lease === lease).map(({ key }) => Buffer.from(key));
       expect(restored.leases.keys(lease, new Uint8Array(0), 1000).map(Buffer.from)).toEqual(own);
     }
