@@ -187,7 +187,7 @@ const degraded = {
   },
   NodeUnreachable: {
     meaning:
-      "The node of a member is out of reach, and the member's volume could move to another node. Or the member answers, and only Kubernetes does not hear from its node.",
+      "The node of a member is out of reach, and the member's volume could move to another node. Or the member answers, and only Kubernetes does not hear from its node. Or a bootstrap, adoption, restore or recovery waits for such a node.",
     action:
       "If the machine is off for good, delete the Node object or taint it ([Lost nodes](../guide/running.md#lost-nodes)). If the member answers, the machine runs: see [Nodes without the API server](../guide/running.md#nodes-without-the-api-server).",
   },
