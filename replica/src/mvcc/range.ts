@@ -3,6 +3,7 @@ import { type KeyState, stateAt } from "./history.ts";
 import { type HistoryRecords, keyValueOf } from "./history-records.ts";
 import { STEP_MAX_VISITS } from "./limits.ts";
 import { decodeState } from "./records.ts";
+import { startTimer } from "./step-budget.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep } from "./types.ts";
 
 /** A view for a range read. Its revision must be neither compacted nor in the future. */
@@ -43,7 +44,7 @@ export function walkStates(
 }
 
 /**
- * One step of a range read. It ends with the range, with `maxKeys`, with `maxBytes`, or after {@link STEP_MAX_VISITS}
+ * One step of a range read. It ends with the range, with `maxKeys`, `maxBytes` or `time`, or after {@link STEP_MAX_VISITS}
  * records. So a step may return fewer keys than requested, or none. Only `next` shows whether there are more. Deletions
  * before `tombstonesFrom` are compacted.
  */
@@ -91,6 +92,7 @@ class RangeStepBuilder implements StateWalker {
   readonly #view: RangeView;
   readonly #query: RangeQuery;
   readonly #tombstonesFrom: number;
+  readonly #isLate: () => boolean;
   readonly keyValues: KeyValue[] = [];
   count = 0;
   skipped = 0;
@@ -100,11 +102,13 @@ class RangeStepBuilder implements StateWalker {
   constructor(view: RangeView, query: RangeQuery, tombstonesFrom: number) {
     this.#view = view;
     this.#query = query;
+    this.#isLate = startTimer(query.time);
     this.#tombstonesFrom = tombstonesFrom;
   }
 
   get full(): boolean {
     const { maxKeys, maxBytes } = this.#query;
+    if (this.#visits > 0 && this.#isLate()) return true;
     return this.count >= maxKeys || this.#bytes >= maxBytes || this.#visits >= STEP_MAX_VISITS;
   }
 

@@ -1,3 +1,5 @@
+import type { StepTime } from "./step-budget.ts";
+
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -24,6 +26,7 @@ export interface RangeQuery extends KeyRange {
   readonly maxKeys: number;
   /** The step ends when the returned keys and values reach this many bytes. */
   readonly maxBytes: number;
+  readonly time?: StepTime;
 }
 
 export interface RangeStep {

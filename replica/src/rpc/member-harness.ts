@@ -5,7 +5,7 @@ import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { Metrics } from "../metrics.ts";
 import { systemClock } from "../runtime/clock.ts";
 import { DiskRefusals } from "../runtime/disk-refusals.ts";
-import { limits as runtimeLimits } from "../runtime/limits.ts";
+import { type RuntimeLimits, limits as runtimeLimits } from "../runtime/limits.ts";
 import { loadConfig } from "../runtime/load-config.ts";
 import { healthyDisk, type LoneReplica, openLoneMember } from "../runtime/lone-member-harness.ts";
 import type { Member } from "../runtime/member.ts";
@@ -60,14 +60,14 @@ export async function startMemberHarness(options: MemberHarnessOptions = {}): Pr
   };
 }
 
-export function replicaOf({ lifecycle }: LoneReplica): Replica {
+export function replicaOf({ lifecycle }: LoneReplica, limits: Partial<RuntimeLimits> = {}): Replica {
   return new Replica({
     lifecycle,
     config: loadConfig({}, {}),
     version: "0.0.0-test",
     clock: systemClock,
     disk: healthyDisk,
-    limits: runtimeLimits,
+    limits: { ...runtimeLimits, ...limits },
     diskRefusals: new DiskRefusals(systemClock, runtimeLimits),
   });
 }

@@ -3,7 +3,7 @@ import type { Logger } from "../log.ts";
 import { damagedStoreText } from "../mvcc/damage-texts.ts";
 import type { Revision } from "../mvcc/history.ts";
 import type { StateFilter } from "../mvcc/state-filter.ts";
-import { StepMeter } from "../mvcc/step-budget.ts";
+import { StepMeter, type StepTime } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { HistoryRemoval } from "./history-removal.ts";
 import { storageRefusal } from "./lifecycle-errors.ts";
@@ -18,6 +18,7 @@ interface HistoryReaderParts {
   readonly machine: Pick<StateMachine, "store"> & { readonly history: Pick<HistoryRemoval, "hold"> };
   /** Whether the disk is so full that compacted history must be removed. */
   readonly isFull: () => boolean;
+  readonly time?: StepTime;
   readonly log?: Logger | undefined;
   readonly limits: Pick<RuntimeLimits, "backupStepMaxKeys" | "backupStepMaxBytes">;
 }
@@ -76,7 +77,7 @@ export class HistoryReader implements HistoryCursor {
 
   #visitStep(visit: Visit): boolean {
     const { backupStepMaxKeys: maxRecords, backupStepMaxBytes: maxBytes } = this.#parts.limits;
-    const meter = new StepMeter({ maxRecords, maxBytes });
+    const meter = new StepMeter({ maxRecords, maxBytes, time: this.#parts.time });
     const through = Number(this.revision);
     let isMore = false;
     this.#store.visitChanges(this.#next, (main, sub, record) => {
@@ -114,7 +115,7 @@ export class HistoryReader implements HistoryCursor {
     // A full store is no reason to refuse a copy of it, as long as there is no history to remove.
     if (this.#isEnded || (isFull() && this.#store.compactionPending)) {
       const message =
-        "the disk of this member has too little space to keep history for a backup: use another member";
+        "this member has too little space on its disk or in its quota to keep history for a backup: wait for its compaction, or use another member";
       throw new ReplicaError("not-ready", message);
     }
   }

@@ -1,3 +1,4 @@
+import { startTimer } from "../mvcc/step-budget.ts";
 import type { Entry } from "../raft/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
 import type { Clock } from "./clock.ts";
@@ -82,13 +83,14 @@ export class Housekeeping {
 
   /** Verifies records in the background, including those that are never read (B7). */
   #scrub(): void {
-    const { directory, limits, failed, metrics } = this.#parts;
+    const { clock, directory, limits, failed, metrics } = this.#parts;
     try {
       const bounds = { maxRecords: limits.scrubMaxRecords, maxBytes: limits.scrubMaxBytes };
-      const { records, passed } = directory.store.scrubStep(bounds);
+      const time = { clock, maxMs: limits.scanStepMaxMs };
+      const { records, passed } = directory.store.scrubStep({ ...bounds, isLate: startTimer(time) });
       metrics.scrubbedRecords.increment(records);
       if (passed) metrics.scrubPasses.increment();
-      directory.store.checkMetaStep(bounds);
+      directory.store.checkMetaStep({ ...bounds, isLate: startTimer(time) });
       this.#crossCheck();
     } catch (error) {
       failed(error);
@@ -97,8 +99,8 @@ export class Housekeeping {
 
   #crossCheck(): void {
     const { clock, directory, limits, machine } = this.#parts;
-    const endMs = clock.nowMs() + limits.crossCheckMaxMs;
-    const isSpent = (records: number): boolean => records >= limits.scrubMaxRecords || clock.nowMs() >= endMs;
+    const isLate = startTimer({ clock, maxMs: limits.crossCheckMaxMs });
+    const isSpent = (records: number): boolean => records >= limits.scrubMaxRecords || isLate();
     const step = machine.store.crossCheck.step(isSpent);
     if (step.kind === "damaged") throw directory.store.damaged(step.what);
   }

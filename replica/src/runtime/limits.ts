@@ -136,10 +136,14 @@ export const limits = {
   slowApplyMs: 100,
   /** Bytes of entries that are applied in one turn of the loop. */
   applyTurnMaxBytes: 1024 * 1024,
+  /** No further entry is applied in a turn after this time. */
+  applyTurnMaxMs: 100,
   /** Keys of a long range delete or a lease that are deleted in one turn. */
   deleteStepMaxKeys: DELETE_STEP_MAX_KEYS,
   /** Keys that one synchronous step of a range read, hash or compaction visits. */
   scanStepMaxKeys: 1000,
+  /** A step of a range read, hash, backup or scrub also ends after this time. Several of them may share a turn. */
+  scanStepMaxMs: 25,
   /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,
   /** That number at the start of a compaction, and on the slowest disks. */
@@ -163,6 +167,7 @@ export const limits = {
   /** Changes that one step passes to watches, counted for each watch that receives them. */
   watchStepMaxRecords: 10_000,
   watchStepMaxBytes: 4 * 1024 * 1024,
+  watchStepMaxMs: 100,
   /** A revision with more bytes is sent in several messages. */
   watchMessageMaxBytes: 1024 * 1024,
   /** Bytes of events that wait for one caller, and for all callers together. */

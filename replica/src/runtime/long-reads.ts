@@ -1,3 +1,4 @@
+import type { StepTime } from "../mvcc/step-budget.ts";
 import type { KeyRange, KeyValue, RevisionRefusal } from "../mvcc/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
@@ -48,6 +49,7 @@ export class LongReads {
   readonly #pacer: ReadPacer;
   readonly #scans: ScanTurns;
   readonly #places: RangePlaces;
+  readonly #stepTime: StepTime;
 
   constructor(
     clock: Clock,
@@ -60,6 +62,7 @@ export class LongReads {
     this.#pacer = pacer;
     this.#limits = limits;
     this.#clock = clock;
+    this.#stepTime = { clock, maxMs: limits.scanStepMaxMs };
     this.#responseMaxBytes = responseMaxBytes;
   }
 
@@ -113,6 +116,7 @@ export class LongReads {
           countOnly: request.countOnly,
           maxKeys: Math.min(limit - count, stepMaxKeys),
           maxBytes: this.#responseMaxBytes - bytes,
+          time: this.#stepTime,
         });
         if ("reason" in step) return step;
         for (const keyValue of step.keyValues) {
@@ -153,6 +157,7 @@ export class LongReads {
         keysOnly: true,
         maxKeys: 1,
         maxBytes: this.#responseMaxBytes,
+        time: this.#stepTime,
       });
       // The revision was compacted meanwhile. The caller learns this with its next request.
       if ("reason" in step || step.count > 0) return true;
@@ -178,6 +183,7 @@ export class LongReads {
       const step = hashing.step({
         maxRecords: this.#limits.scanStepMaxKeys,
         maxBytes: this.#limits.scanStepMaxBytes,
+        time: this.#stepTime,
       });
       if (step !== undefined && "hash" in step) return { ...step, appliedIndex };
       if (step !== undefined) {

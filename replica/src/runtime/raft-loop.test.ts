@@ -1,5 +1,5 @@
 import { isCollected } from "@rstore/proto/testing/is-collected";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { limits } from "./limits.ts";
 import { empty, ids, LoopHarness, put } from "./raft-loop-harness.ts";
 
@@ -60,6 +60,22 @@ describe("RaftLoop", () => {
     expect(alone.appends).toHaveLength(underWay);
     await alone.disk();
     expect(alone.appends.at(-1)!.ready.entries).toHaveLength(1);
+  });
+
+  test("entries that take long are applied in separate turns", async () => {
+    alone.appliesLeft = 0;
+    for (let i = 0; i < 3; i += 1) {
+      void alone.queue.add([put()], { deadlineMs: 60_000 });
+      alone.loop.schedule();
+      await alone.clock.settle();
+      await alone.disk();
+    }
+    vi.spyOn(alone.clock, "nowMs").mockImplementation(() => alone.applied.length * limits.applyTurnMaxMs);
+    const turns = vi.spyOn(alone.node, "applied");
+    alone.appliesLeft = 3;
+    alone.loop.schedule();
+    await alone.clock.settle();
+    expect(turns).toHaveBeenCalledTimes(3);
   });
 
   test("nothing is applied while the overlay is full, and nothing is lost", async () => {

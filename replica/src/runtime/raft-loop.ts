@@ -304,13 +304,13 @@ export class RaftLoop {
   }
 
   #applyCommitted(): void {
-    const { node, reads, effects, limits } = this.#parts;
+    const { clock, node, reads, effects, limits } = this.#parts;
     if (this.#installing !== undefined) return;
+    const endMs = clock.nowMs() + limits.applyTurnMaxMs;
     let bytes = 0;
     let applied: bigint | undefined;
     let count = 0;
     while (count < this.#committed.length && effects.canApply()) {
-      if (bytes >= limits.applyTurnMaxBytes) break;
       const entry = this.#committed[count]!;
       if (!effects.apply(entry)) {
         this.schedule();
@@ -319,6 +319,7 @@ export class RaftLoop {
       count += 1;
       bytes += entry.data.length;
       applied = entry.index;
+      if (bytes >= limits.applyTurnMaxBytes || clock.nowMs() >= endMs) break;
     }
     if (applied !== undefined) {
       this.#committed.splice(0, count);

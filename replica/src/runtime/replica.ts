@@ -5,6 +5,7 @@ import type { TxnOperation, WriteOperation, WriteRefusal } from "../apply/operat
 import { isKnownToAll, neededVersion } from "../apply/operation-version.ts";
 import { planTxn, type TxnPlan } from "../apply/txn.ts";
 import type { Logger } from "../log.ts";
+import type { StepTime } from "../mvcc/step-budget.ts";
 import type { KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { FAILED_DISK_ADVICE } from "../storage/io-error.ts";
@@ -280,7 +281,7 @@ export class Replica implements ReplicaApi, StateReads {
   }
 
   rangeStep(query: RangeQuery): RangeStep {
-    const step = this.#lifecycle.expectMember().machine.store.rangeStep(query);
+    const step = this.#lifecycle.expectMember().machine.store.rangeStep({ ...query, time: this.#stepTime });
     if ("reason" in step) throw revisionRefusalError(step);
     for (const keyValue of step.keyValues) this.#readPacer.count(keyValue);
     return step;
@@ -320,7 +321,12 @@ export class Replica implements ReplicaApi, StateReads {
     const { machine } = this.#lifecycle.expectMember();
     const isFull = (): boolean => this.#parts.disk.report.state !== "ok";
     const { limits, log } = this.#parts;
-    return new HistoryReader({ machine, isFull, limits, log }, after);
+    return new HistoryReader({ machine, isFull, limits, log, time: this.#stepTime }, after);
+  }
+
+  get #stepTime(): StepTime {
+    const { clock, limits } = this.#parts;
+    return { clock, maxMs: limits.scanStepMaxMs };
   }
 
   revisionTimes(since: bigint, limit: number): readonly RevisionTime[] {

@@ -240,8 +240,9 @@ export class WatchDesk {
   }
 
   #step(): void {
-    const { machine, limits } = this.#parts;
-    const budget = { maxRecords: limits.watchStepMaxRecords, maxBytes: limits.watchStepMaxBytes };
+    const { clock, machine, limits } = this.#parts;
+    const time = { clock, maxMs: limits.watchStepMaxMs };
+    const budget = { maxRecords: limits.watchStepMaxRecords, maxBytes: limits.watchStepMaxBytes, time };
     this.#watches.step(machine.store, budget);
   }
 

@@ -39,12 +39,12 @@ export class MetaCheck {
   }
 
   /** Returns whether this step has completed a pass. */
-  step({ maxRecords, maxBytes }: ScrubLimits): boolean {
+  step({ maxRecords, maxBytes, isLate }: ScrubLimits): boolean {
     const [store, pass] = [this.#store, this.#pass];
     this.#sum ??= this.#storedSum();
     let [records, bytes] = [0, 0];
     for (const [key, value] of store.scanWithLookups("meta", { start: pass.start, end: undefined })) {
-      if (records >= maxRecords || bytes >= maxBytes) {
+      if (records >= maxRecords || bytes >= maxBytes || (records > 0 && isLate?.())) {
         pass.start = key;
         return false;
       }

@@ -22,12 +22,14 @@ export class Scrub {
     this.#walk = undefined;
   }
 
-  step({ maxRecords, maxBytes }: ScrubLimits): ScrubProgress {
+  step({ maxRecords, maxBytes, isLate }: ScrubLimits): ScrubProgress {
     let records = 0;
     let bytes = 0;
     this.#walk ??= new TableWalk(order[this.#table]!, this.#scan);
     for (const [key, value] of this.#walk.rest()) {
-      if (records >= maxRecords || bytes >= maxBytes) return { records, bytes, passed: false };
+      if (records >= maxRecords || bytes >= maxBytes || (records > 0 && isLate?.())) {
+        return { records, bytes, passed: false };
+      }
       records++;
       bytes += key.byteLength + value.byteLength;
     }

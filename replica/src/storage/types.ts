@@ -85,6 +85,8 @@ export interface DurableStore extends KvBackend {
 export interface ScrubLimits {
   readonly maxRecords: number;
   readonly maxBytes: number;
+  /** Ends the step early, after at least one record. */
+  readonly isLate?: () => boolean;
 }
 
 export interface ScrubProgress {
