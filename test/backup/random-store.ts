@@ -54,7 +54,6 @@ export class RandomStore extends Replica {
   ) {
     const backend = base?.fork() ?? new MemoryBackend();
     const machine = new StateMachine({
-      diskDeadlineMs: 30_000,
       store: Object.assign(backend, {
         commit: async (writes: Parameters<MemoryBackend["write"]>[0]) => backend.write(writes),
       }) as unknown as DurableStore,
@@ -62,6 +61,8 @@ export class RandomStore extends Replica {
       flushBytes: 0,
       flushRoomBytes: () => Number.POSITIVE_INFINITY,
       flushIntervalMs: 0,
+      diskDeadlineMs: 30_000,
+      isCaughtUp: () => true,
       slowFlushMs: Number.POSITIVE_INFINITY,
       clusterId,
       logLastIndex: 0n,

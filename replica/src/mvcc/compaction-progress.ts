@@ -1,8 +1,7 @@
-import { removeCompacted } from "./compaction.ts";
+import { type CompactionBudget, removeCompacted } from "./compaction.ts";
 import type { Revision } from "./history.ts";
 import type { HistoryRecords } from "./history-records.ts";
 import type { HistoryMeta } from "./meta.ts";
-import type { StepBudget } from "./step-budget.ts";
 
 /** The revision at which the history is compacted, and how much of the compacted history this member has removed. */
 export class CompactionProgress {
@@ -59,7 +58,7 @@ export class CompactionProgress {
     this.#next = next;
   }
 
-  step(records: HistoryRecords, budget: StepBudget): void {
+  step(records: HistoryRecords, budget: CompactionBudget): void {
     const task = { through: this.#through, tombstonesFrom: this.#tombstonesFrom };
     this.#next = removeCompacted(records, this.#next, task, budget);
   }

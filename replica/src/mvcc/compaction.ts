@@ -3,6 +3,11 @@ import type { HistoryRecords } from "./history-records.ts";
 import { decodeEvent, decodeState } from "./records.ts";
 import { type StepBudget, StepMeter } from "./step-budget.ts";
 
+export interface CompactionBudget extends StepBudget {
+  /** Most events that cause a removal. The creation of a key causes none. */
+  readonly maxRemovals?: number;
+}
+
 export interface CompactionTask {
   /** Reads below this revision are refused. */
   readonly through: number;
@@ -24,19 +29,22 @@ export function removeCompacted(
   records: HistoryRecords,
   next: Revision,
   { through, tombstonesFrom }: CompactionTask,
-  budget: StepBudget,
+  budget: CompactionBudget,
 ): Revision {
   const meter = new StepMeter(budget);
+  let removalsLeft = budget.maxRemovals ?? Number.POSITIVE_INFINITY;
   // Removals are collected first, because a scan is invalid after a write to the overlay.
   const removals: Removals = { events: [], deletedKeys: [] };
   let reached: Revision = { main: through + 1, sub: 0 };
   for (const [revision, record] of records.events(next, reached)) {
-    if (meter.spent) {
+    if (meter.spent || removalsLeft === 0) {
       reached = revision;
       break;
     }
     meter.spend(record.length);
+    const before = removals.events.length;
     collectRemovals(records, { revision, record, tombstonesFrom }, removals);
+    if (removals.events.length > before) removalsLeft--;
   }
   for (const { main, sub } of removals.events) records.overlay.deleteEvent(main, sub);
   for (const key of removals.deletedKeys) records.overlay.delete("idx", key);

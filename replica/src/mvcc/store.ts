@@ -10,6 +10,7 @@ import type {
   PutApplied,
   PutChange,
 } from "./changes.ts";
+import type { CompactionBudget } from "./compaction.ts";
 import { CompactionProgress } from "./compaction-progress.ts";
 import { CrossCheck } from "./cross-check.ts";
 import { firstKeys, type LiveKey, previousValues } from "./deleted-keys.ts";
@@ -26,7 +27,6 @@ import { readRange, scanEnd } from "./range.ts";
 import { decodeEvent, decodeState, type EventRecord } from "./records.ts";
 import type { KeySlot } from "./slot-cache.ts";
 import { StateFilter } from "./state-filter.ts";
-import type { StepBudget } from "./step-budget.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep, RevisionRefusal } from "./types.ts";
 
 /** Revisions are numbers internally. With a million changes per second they last 285 years. */
@@ -346,7 +346,7 @@ export class Store {
    * Removes some compacted history. Each member has its own pace, since no result or hash depends on it. It continues
    * after a restart. Does nothing while the overlay is full. Returns whether more is left.
    */
-  compactStep(budget: StepBudget): boolean {
+  compactStep(budget: CompactionBudget): boolean {
     if (this.compactionPending && !this.overlay.full) this.#compaction.step(this.#records, budget);
     return this.compactionPending;
   }

@@ -126,7 +126,7 @@ export const configSchema = z.object({
   flushBytes: bytes
     .default(16 * MIB)
     .describe(
-      "applied changes are written to store/ at this size (at most 64MiB), or earlier to keep flushes short",
+      "applied changes are written to store/ at this size (at most 64MiB), or earlier during a catch-up",
     ),
   flushIntervalMs: milliseconds
     .default(200)

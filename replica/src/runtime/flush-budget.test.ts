@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { FlushBudget } from "./flush-budget.ts";
 
-const rules = { min: 10, afterIdle: 40, max: 1000, growth: 2, extraMs: 100, totalMs: 5000 };
+const rules = { min: 10, max: 1000, growth: 2, extraMs: 100, totalMs: 5000 };
 
 /** The budget after many flushes that use all of it. */
 function settled(budget: FlushBudget, baseMs: number, eachMs: number): number {
@@ -17,7 +17,7 @@ test.each([
 ])("on $disk the budget becomes $amount, also if the disk was fast before", ({ baseMs, eachMs, amount }) => {
   expect(settled(new FlushBudget(rules), baseMs, eachMs)).toBe(amount);
   const budget = new FlushBudget(rules);
-  settled(budget, 15, 0.5);
+  expect(settled(budget, 20, 0)).toBe(1000);
   expect(settled(budget, baseMs, eachMs)).toBe(amount);
 });
 
@@ -34,12 +34,8 @@ test("one slow flush at the start does not permit slow flushes later", () => {
   expect(settled(budget, 0, 2)).toBeLessThan(100);
 });
 
-test.each([
-  { tookMs: 1, amount: 40 },
-  { tookMs: 101, amount: 10 },
-])("a small flush of $tookMs ms resets the budget to $amount", ({ tookMs, amount }) => {
+test("the budget grows on a disk whose delay varies", () => {
   const budget = new FlushBudget(rules);
-  settled(budget, 1, 0);
-  budget.flushed(9, tookMs);
-  expect(budget.amount).toBe(amount);
+  for (let flush = 0; flush < 20; flush++) budget.flushed(budget.amount, flush % 3 === 0 ? 200 : 2000);
+  expect(budget.amount).toBe(1000);
 });

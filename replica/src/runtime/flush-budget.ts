@@ -2,8 +2,6 @@
 export interface FlushBudgetRules {
   /** The smallest budget, and the one after a start. */
   readonly min: number;
-  /** The budget after a quick flush of less than `min`, which says nothing about the disk's throughput. */
-  readonly afterIdle: number;
   readonly max: number;
   /** The budget is at most this multiple of the last flush. */
   readonly growth: number;
@@ -16,6 +14,9 @@ export interface FlushBudgetRules {
 /** Flushes of the same size differ in their duration by up to this factor. */
 const JITTER = 1.5;
 
+/** The number of small flushes whose durations are kept. */
+const SMALL_FLUSHES = 8;
+
 /**
  * How much the next flush of the store may contain (ADR 27). The cost of a record depends on the disk, and on where the
  * free pages of the store lie. So the budget starts small and follows the duration of the last flush.
@@ -23,8 +24,7 @@ const JITTER = 1.5;
 export class FlushBudget {
   readonly #rules: FlushBudgetRules;
   #amount: number;
-  /** The duration of a small flush. A smaller budget can't save this time. */
-  #baseMs = 0;
+  readonly #smallFlushesMs: number[] = [];
 
   constructor(rules: FlushBudgetRules) {
     this.#rules = rules;
@@ -36,12 +36,17 @@ export class FlushBudget {
   }
 
   flushed(amount: number, tookMs: number): void {
-    const { min, afterIdle, growth, extraMs, totalMs } = this.#rules;
-    const isIdle = amount < min;
-    if (isIdle || this.#amount <= min || tookMs < this.#baseMs) this.#baseMs = tookMs;
+    const { min, growth, extraMs, totalMs } = this.#rules;
+    if (amount <= 2 * min) this.#smallFlushesMs.push(tookMs);
+    if (this.#smallFlushesMs.length > SMALL_FLUSHES) this.#smallFlushesMs.shift();
     const allowedMs = Math.min(JITTER * this.#baseMs + extraMs, totalMs);
-    if (isIdle) this.#amount = this.#bounded(tookMs > extraMs ? min : afterIdle);
-    else this.#amount = this.#bounded(amount * Math.min(growth, allowedMs / tookMs));
+    this.#amount = this.#bounded(amount * Math.min(growth, allowedMs / tookMs));
+  }
+
+  /** The time that a smaller budget can't save. It is that of the second slowest small flush, so a single pause doesn't count. */
+  get #baseMs(): number {
+    const [slowest = 0, second = slowest] = this.#smallFlushesMs.toSorted((a, b) => b - a);
+    return second;
   }
 
   #bounded(amount: number): number {

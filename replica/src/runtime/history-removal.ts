@@ -1,9 +1,11 @@
 import type { Store } from "../mvcc/store.ts";
+import type { Clock } from "./clock.ts";
 import { FlushBudget } from "./flush-budget.ts";
 import type { RuntimeLimits } from "./limits.ts";
 
 interface RemovalParts {
   readonly store: () => Store;
+  readonly clock: Clock;
   /** The disk space that one flush may take. */
   readonly flushRoomBytes: () => number;
   /** The time that one flush may take. */
@@ -22,6 +24,7 @@ export class HistoryRemoval {
   readonly #budget: FlushBudget;
   /** The part of the budget that the next flush has used. */
   #spent = 0;
+  #hasStepped = false;
   /** The history that writes have added during a compaction, measured in steps of compaction that are still to run. */
   #stepsOwed = 0;
   /** Records that these steps have added to the next flush. */
@@ -32,7 +35,6 @@ export class HistoryRemoval {
     const { flushMinRemovals, flushMaxRemovals, removalExtraMs } = parts.limits;
     this.#budget = new FlushBudget({
       min: flushMinRemovals,
-      afterIdle: flushMinRemovals,
       max: flushMaxRemovals,
       growth: GROWTH,
       extraMs: removalExtraMs,
@@ -70,14 +72,19 @@ export class HistoryRemoval {
 
   /** Whether the next flush contains a `step`. */
   get hasStepped(): boolean {
-    return this.#spent > 0;
+    return this.#hasStepped;
   }
 
   step(): void {
-    const { store, limits } = this.#parts;
-    const maxRecords = Math.min(limits.scanStepMaxKeys, this.#budget.amount - this.#spent);
-    this.#spent += maxRecords;
-    store().compactStep({ maxRecords, maxBytes: limits.scanStepMaxBytes });
+    const { scanStepMaxKeys: maxRecords, scanStepMaxBytes: maxBytes, scanStepMaxMs } = this.#parts.limits;
+    const store = this.#parts.store();
+    const maxRemovals = Math.min(maxRecords, this.#budget.amount - this.#spent);
+    const time = { clock: this.#parts.clock, maxMs: scanStepMaxMs };
+    const { activeRecords } = store.overlay;
+    store.compactStep({ maxRecords, maxBytes, maxRemovals, time });
+    // A step that only reads costs no write, and says nothing about the disk's speed.
+    this.#spent += Math.min(maxRemovals, store.overlay.activeRecords - activeRecords);
+    this.#hasStepped = true;
   }
 
   /** Counts history that writes have added. */
@@ -120,6 +127,7 @@ export class HistoryRemoval {
     // The next compaction starts with a small budget again.
     const spent = this.#hasWork ? this.#spent : 0;
     this.#spent = 0;
+    this.#hasStepped = false;
     this.#extraRemovals = 0;
     return (tookMs) => this.#budget.flushed(spent, tookMs);
   }

@@ -142,7 +142,7 @@ export const limits = {
   deleteStepMaxKeys: DELETE_STEP_MAX_KEYS,
   /** Keys that one synchronous step of a range read, hash or compaction visits. */
   scanStepMaxKeys: 1000,
-  /** A step of a range read, hash, backup or scrub also ends after this time. Several of them may share a turn. */
+  /** A step of a range read, hash, backup, scrub or compaction also ends after this time. Several of them may share a turn. */
   scanStepMaxMs: 25,
   /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,
@@ -150,12 +150,12 @@ export const limits = {
   flushMinRemovals: 32,
   /** The time that removals may add to a flush. Writes to the log can wait as long. */
   removalExtraMs: 200,
-  /** Applied changes that a flush may contain after a start, and on the slowest disks. */
+  /** Applied changes that a flush may contain when a member begins to catch up, and on the slowest disks. */
   flushMinBytes: 1024 * 1024,
   /** The time that more changes may add to a flush. */
   flushExtraMs: 2000,
   /** Flushes that take more than this fraction of the disk deadline are made smaller. */
-  flushDeadlineShare: 1 / 4,
+  flushDeadlineShare: 1 / 3,
   /** Disk space that the removal of one record may need at first, because the store copies each page that it changes. */
   removalBytes: 4096,
   /** While compacted history is being removed, the flush interval is at most this long. */

@@ -32,7 +32,6 @@ test("applied changes are flushed before they exceed the remaining disk space (B
 test("a full overlay is flushed, although the settings permit more bytes and more time", async () => {
   const { member, close } = await openLoneMember({
     config: { flushIntervalMs: hourMs, flushBytes: 2 * OVERLAY_MAX_BYTES },
-    limits: { flushMinBytes: 2 * OVERLAY_MAX_BYTES },
   });
   try {
     const put = { ...anyPut(), value: Buffer.alloc(1024 * 1024) };
@@ -100,7 +99,6 @@ test("nothing is written to a store that is being replaced, although history is 
 test("a role that 180,000 users have is deleted while many other changes wait for a flush", async () => {
   const { member, close } = await openLoneMember({
     config: { flushIntervalMs: hourMs, flushBytes: 32 * 1024 * 1024 },
-    limits: { flushMinBytes: OVERLAY_MAX_BYTES },
     support: { clusterVersionSupported: 3 },
   });
   onTestFinished(close);

@@ -157,6 +157,7 @@ export class Member {
       flushRoomBytes: () => disk.report.freeBytes * limits.flushDiskShare,
       flushIntervalMs: config.flushIntervalMs,
       diskDeadlineMs: config.diskDeadlineMs,
+      isCaughtUp: () => this.readiness.isCaughtUp,
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,
       logLastIndex: directory.log.lastIndex(),

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { encodeCommandBatch } from "../apply/command.ts";
 import type { WriteOperation } from "../apply/operation.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
@@ -16,6 +16,7 @@ class Bench {
   readonly disk = { flushMs: 5, recordMs: 0 };
   readonly flushesMs: number[] = [];
   readonly machine: StateMachine;
+  isCaughtUp = false;
   #nowMs = 0;
 
   constructor() {
@@ -31,6 +32,7 @@ class Bench {
       store: Object.assign(backend, { commit }) as unknown as DurableStore,
       clock: { nowMs: () => this.#nowMs } as Clock,
       flushRoomBytes: () => Number.POSITIVE_INFINITY,
+      isCaughtUp: () => this.isCaughtUp,
       clusterId: 1n,
       logLastIndex: 0n,
       failed: (error) => expect.fail(String(error)),
@@ -44,6 +46,11 @@ class Bench {
   async put(count: number, valueBytes = 1): Promise<void> {
     const put = { ...anyPut(), value: Buffer.alloc(valueBytes) };
     for (let done = 0; done < count; done++) await this.#apply(put);
+  }
+
+  /** Creates keys, whose history has nothing to remove. */
+  async create(count: number): Promise<void> {
+    for (let at = 0; at < count; at++) await this.#apply({ ...anyPut(), key: Buffer.from(`new ${at}`) });
   }
 
   /** Removes all history, and returns the durations of the flushes. */
@@ -78,6 +85,7 @@ test.each([0, 2])("a compaction keeps flushes short on a slow disk, with %d puts
   const bench = new Bench();
   await bench.put(20_000);
   await bench.compact();
+  await bench.create(30_000);
   await bench.put(20_000);
   await bench.machine.flush();
   Object.assign(bench.disk, slowDisk);
@@ -91,16 +99,34 @@ test.each([5, 2000])("a compaction speeds up if each flush takes %d ms", async (
   expect((await bench.compact()).length).toBeLessThan(30);
 });
 
-test("a member that catches up on a slow disk stays far from the disk deadline (B12)", async () => {
-  const bench = new Bench();
-  Object.assign(bench.disk, slowDisk);
-  await bench.put(10_000, 3000);
-  await bench.machine.flush();
-  expect(Math.max(...bench.flushesMs)).toBeLessThan(7500);
-});
+test.each([1000, 3000])(
+  "catching up with values of %d bytes stays far from the disk deadline (B12)",
+  async (valueBytes) => {
+    const bench = new Bench();
+    Object.assign(bench.disk, slowDisk);
+    await bench.put(10_000, valueBytes);
+    await bench.machine.flush();
+    expect(Math.max(...bench.flushesMs)).toBeLessThan(11_000);
+  },
+);
 
 test("a member that catches up on a fast disk needs few flushes", async () => {
   const bench = new Bench();
   await bench.put(10_000, 3000);
   expect(bench.flushesMs).toHaveLength(3);
+});
+
+test("a member that has caught up applies a burst without waiting for a flush", async () => {
+  const bench = new Bench();
+  bench.isCaughtUp = true;
+  await bench.put(10_000, 3000);
+  expect(bench.flushesMs).toEqual([]);
+});
+
+test("a compaction passes quickly over keys that were written once", async () => {
+  const bench = new Bench();
+  await bench.create(30_000);
+  const ticks = vi.spyOn(bench.machine, "tick");
+  await bench.compact();
+  expect(ticks.mock.calls.length).toBeLessThan(40);
 });

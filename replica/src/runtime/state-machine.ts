@@ -19,6 +19,8 @@ interface StateMachineParts {
   readonly flushIntervalMs: number;
   /** A flush that takes this long ends the process. */
   readonly diskDeadlineMs: number;
+  /** A member that catches up has a backlog of entries, and no callers that wait for them. */
+  readonly isCaughtUp: () => boolean;
   /** A slower flush is logged. */
   readonly slowFlushMs: number;
   readonly log?: Logger;
@@ -41,7 +43,7 @@ const BYTES_GROWTH = 4;
 export class StateMachine {
   readonly history: HistoryRemoval;
   readonly #parts: StateMachineParts;
-  /** In bytes of the overlay. */
+  /** In bytes of the overlay, while the member catches up. */
   readonly #budget: FlushBudget;
   #applier: Applier;
   #flushing: Promise<void> | undefined;
@@ -51,12 +53,11 @@ export class StateMachine {
 
   constructor(parts: StateMachineParts) {
     this.#parts = parts;
-    const { flushRoomBytes, diskDeadlineMs, limits } = parts;
+    const { clock, flushRoomBytes, diskDeadlineMs, limits } = parts;
     const flushMaxMs = diskDeadlineMs * limits.flushDeadlineShare;
-    this.history = new HistoryRemoval({ store: () => this.store, flushRoomBytes, flushMaxMs, limits });
+    this.history = new HistoryRemoval({ store: () => this.store, clock, flushRoomBytes, flushMaxMs, limits });
     this.#budget = new FlushBudget({
       min: limits.flushMinBytes,
-      afterIdle: limits.flushMinBytes * BYTES_GROWTH,
       max: Number.POSITIVE_INFINITY,
       growth: BYTES_GROWTH,
       extraMs: limits.flushExtraMs,
@@ -109,7 +110,8 @@ export class StateMachine {
   }
 
   canApply(): boolean {
-    return !this.#applier.overlayFull && this.store.overlay.activeBytes < this.#budget.amount;
+    if (this.#applier.overlayFull) return false;
+    return this.#parts.isCaughtUp() || this.store.overlay.activeBytes < this.#budget.amount;
   }
 
   /** Returns undefined if the entry needs another step. */
@@ -147,8 +149,6 @@ export class StateMachine {
   tick(nowMs: number): void {
     const { flushBytes, flushRoomBytes } = this.#parts;
     if (this.#paused) return;
-    // Removals may shrink the overlay, but only the end of a flush resumes applying.
-    const isFull = !this.canApply();
     if (this.history.keepUp()) this.#dirtySinceMs ??= nowMs;
     if (this.#flushing !== undefined) return;
     if (this.history.isDue) {
@@ -160,7 +160,7 @@ export class StateMachine {
     // the flush.
     const enoughBytes = Math.min(flushBytes, flushRoomBytes());
     // Once applying has stopped, the overlay never reaches a larger `flushBytes`.
-    const isEnough = this.store.overlay.activeBytes >= enoughBytes || isFull || !this.canApply();
+    const isEnough = this.store.overlay.activeBytes >= enoughBytes || !this.canApply();
     if (isEnough || nowMs - this.#dirtySinceMs >= this.#waitMs) void this.#startFlush();
   }
 
