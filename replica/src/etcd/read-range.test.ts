@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { RangeOperation } from "../apply/operation.ts";
 import { GuardedReads } from "../guard/guarded-reads.ts";
 import { bytesFromText, compareBytes, keyAfter, textFromBytes } from "../mvcc/bytes.ts";
@@ -7,7 +7,7 @@ import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import type { RangeQuery, RangeStep } from "../mvcc/types.ts";
 import { rangeDefaults } from "../runtime/range-defaults.ts";
 import type { StateReads } from "../runtime/replica-api.ts";
-import { Answers } from "./answers.ts";
+import { Answer, Answers } from "./answers.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { type RangeReader, readRange } from "./read-range.ts";
 
@@ -32,7 +32,7 @@ function readPage(
   counts: RangeCounts,
   start: Uint8Array,
   revision: bigint,
-  options: Partial<Pick<RangeOperation, "sort" | "minModRevision">> = {},
+  options: Partial<Pick<RangeOperation, "sort" | "minModRevision" | "keysOnly">> = {},
 ) {
   const queues = {
     takeRangePlace: () => expect.unreachable("short pages need no place"),
@@ -112,3 +112,13 @@ it.each([
     expect(numbers).toEqual(Array.from({ length: PAGE }, (_, at) => first + at * step));
   },
 );
+
+it("lets other calls run while it loads sorted values from a slow disk", async () => {
+  const store = filledStore();
+  const turn = vi.spyOn(Answer.prototype, "turn");
+  vi.spyOn(Answer.prototype, "isTurnDue", "get").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const options = { minModRevision: 1n, keysOnly: false };
+  await readPage(store as unknown as StateReads, new RangeCounts(), NO_BYTES, store.revision, options);
+  expect(turn).toHaveBeenCalledTimes(PAGE - 1);
+});

@@ -126,7 +126,8 @@ class Reading {
       const keyValue = this.#reader.state.get(key, this.#range.revision)!;
       this.#take(keyValue);
       keyValues.push(keyValue);
-      if (keyValues.length % STEP_MAX_KEYS !== 0 && answer.bytes < turnAtBytes) continue;
+      const isLate = keyValues.length < rows.length && answer.isTurnDue;
+      if (keyValues.length % STEP_MAX_KEYS !== 0 && answer.bytes < turnAtBytes && !isLate) continue;
       await answer.turn(rows.length - keyValues.length);
       turnAtBytes = answer.bytes + STEP_MAX_BYTES;
     }

@@ -11,8 +11,8 @@ export interface FlushBudgetRules {
   readonly totalMs: number;
 }
 
-/** Flushes of the same size differ in their duration by up to this factor. */
-const JITTER = 1.5;
+/** A flush may take this multiple of the fastest small one, so that the budget grows on a disk with a long, even delay. */
+const DELAY_FACTOR = 1.25;
 
 /** The number of small flushes whose durations are kept. */
 const SMALL_FLUSHES = 8;
@@ -37,16 +37,18 @@ export class FlushBudget {
 
   flushed(amount: number, tookMs: number): void {
     const { min, growth, extraMs, totalMs } = this.#rules;
-    if (amount <= 2 * min) this.#smallFlushesMs.push(tookMs);
+    // Such a flush had only other changes, of any size.
+    if (amount === 0) this.#smallFlushesMs.length = 0;
+    else if (amount <= 2 * min) this.#smallFlushesMs.push(tookMs);
     if (this.#smallFlushesMs.length > SMALL_FLUSHES) this.#smallFlushesMs.shift();
-    const allowedMs = Math.min(JITTER * this.#baseMs + extraMs, totalMs);
+    const allowedMs = Math.min(this.#baseMs + extraMs, totalMs);
     this.#amount = this.#bounded(amount * Math.min(growth, allowedMs / tookMs));
   }
 
-  /** The time that a smaller budget can't save. It is that of the second slowest small flush, so a single pause doesn't count. */
+  /** The time that a smaller budget can't save. The slowest small flush is left out, because it may have met a pause. */
   get #baseMs(): number {
-    const [slowest = 0, second = slowest] = this.#smallFlushesMs.toSorted((a, b) => b - a);
-    return second;
+    const sortedMs = this.#smallFlushesMs.toSorted((a, b) => a - b);
+    return Math.max(DELAY_FACTOR * (sortedMs[0] ?? 0), sortedMs.at(-2) ?? 0);
   }
 
   #bounded(amount: number): number {

@@ -15,11 +15,16 @@ import type { StateMachine } from "./state-machine.ts";
 
 function longReads(clock: Clock): LongReads {
   const memory = new ReadMemory(1_000_000, limits);
-  return new LongReads(clock, 1000, limits, {
-    pacer: new ReadPacer(clock, memory, limits),
-    scans: new ScanTurns(clock),
-    places: new RangePlaces(clock, memory, limits),
-  });
+  return new LongReads(
+    clock,
+    1000,
+    { ...limits, smallReadMaxBytes: 0 },
+    {
+      pacer: new ReadPacer(clock, memory, limits),
+      scans: new ScanTurns(clock),
+      places: new RangePlaces(clock, memory, limits),
+    },
+  );
 }
 
 /** A store with two keys, which returns one in each step. */

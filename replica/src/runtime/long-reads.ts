@@ -102,7 +102,7 @@ export class LongReads {
     const scanTurn = this.#scans.open(options.deadlineMs);
     let heldBytes = 0;
     let leave: (() => void) | undefined;
-    const { scanStepMaxKeys } = this.#limits;
+    const { scanStepMaxKeys, smallReadMaxBytes } = this.#limits;
     const mayBeLong = limit > scanStepMaxKeys && !request.countOnly;
     let stepMaxKeys: number = mayBeLong && this.#places.hasBacklog ? BACKLOG_STEP_MAX_KEYS : scanStepMaxKeys;
     try {
@@ -127,7 +127,8 @@ export class LongReads {
         count += step.count;
         left = step.next;
         if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
-        if (heldBytes > 0) leave ??= await this.#places.take(heldBytes, options.deadlineMs);
+        const isLarge = keyValues.length >= stepMaxKeys || heldBytes > smallReadMaxBytes;
+        if (isLarge) leave ??= await this.#places.take(heldBytes, options.deadlineMs);
         stepMaxKeys = scanStepMaxKeys;
         await (leave === undefined ? scanTurn() : this.#turn());
         if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();

@@ -113,7 +113,7 @@ test.each([1000, 3000])(
 test("a member that catches up on a fast disk needs few flushes", async () => {
   const bench = new Bench();
   await bench.put(10_000, 3000);
-  expect(bench.flushesMs).toHaveLength(3);
+  expect(bench.flushesMs).toHaveLength(4);
 });
 
 test("a member that has caught up applies a burst without waiting for a flush", async () => {

@@ -37,7 +37,7 @@ interface StateMachineParts {
 }
 
 /** Applying waits while the budget of bytes is spent, so it grows quickly. */
-const BYTES_GROWTH = 4;
+const BYTES_GROWTH = 2;
 
 /** The applier, and the flushes of its changes to disk. */
 export class StateMachine {

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { replicaOf } from "../rpc/member-harness.ts";
 import { systemClock } from "./clock.ts";
 import { anyPut, openLoneMember, soon } from "./lone-member-harness.ts";
+import { RangePlaces } from "./range-places.ts";
 import type { Replica } from "./replica.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
 
@@ -9,6 +10,7 @@ import { collect, DeskHarness } from "./watch-desk-harness.ts";
 const noTime = { scanStepMaxMs: 0, watchStepMaxMs: 0 };
 const keys = Array.from({ length: 50 }, (_, at) => `key ${at}`);
 const everything = { start: Buffer.alloc(0), end: Buffer.alloc(0) };
+const target = { id: 1, range: everything, start: 2, previous: false, puts: true, deletes: true };
 const range = { ...everything, revision: undefined, reverse: false, keysOnly: false, countOnly: false };
 
 let lone: Awaited<ReturnType<typeof openLoneMember>>;
@@ -60,9 +62,28 @@ test("a watch that replays history slowly lets other work run after each change"
   const harness = new DeskHarness(noTime);
   for (const key of keys) await harness.put(key);
   const visit = vi.spyOn(harness.store, "visitChanges");
-  const target = { id: 1, range: everything, start: 2, previous: false, puts: true, deletes: true };
   const outputs = collect(harness.desk.open({ targets: [target], progressIntervalMs: undefined }));
   await harness.turn();
   expect(outputs.join().match(/key \d+/g)).toEqual(keys);
   expect(visit).toHaveBeenCalledTimes(keys.length);
+});
+
+test("a watch that was up to date gets its changes in the turn that compacts them, however long that takes", async () => {
+  const harness = new DeskHarness(noTime);
+  const { desk, store } = harness;
+  const outputs = collect(desk.open({ targets: [target], progressIntervalMs: undefined }));
+  await harness.turn();
+  for (const key of keys) store.put({ ...anyPut(), key: Buffer.from(key) });
+  store.compact(store.revision);
+  desk.turnEnded();
+  store.compactStep({ maxRecords: 1000, maxBytes: 1e6 });
+  await harness.turn();
+  expect(outputs.join().match(/key \d+/g)).toEqual(keys);
+});
+
+test("a short range that a pause has interrupted does not queue behind large ones", async () => {
+  const take = vi.spyOn(RangePlaces.prototype, "take");
+  onTestFinished(() => take.mockRestore());
+  expect(await replica.range({ ...range, limit: 3 }, { deadlineMs: soon() })).toMatchObject({ count: 3 });
+  expect(take).not.toHaveBeenCalled();
 });

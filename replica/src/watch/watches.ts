@@ -180,7 +180,8 @@ export class Watches {
   /** Reads a part of the history for the groups that were up to date, and for one of the others. */
   step(store: WatchedStore, budget: StepBudget): void {
     this.follow(store);
-    const meter = new StepMeter(budget);
+    // The newest changes are in memory, and this turn may remove them if they are compacted.
+    const meter = new StepMeter({ ...budget, time: undefined });
     for (const group of this.#fresh) {
       if (meter.spent) break;
       this.#read(store, group, meter);
