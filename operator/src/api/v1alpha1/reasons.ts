@@ -232,7 +232,7 @@ const degraded = {
     meaning:
       "The store has neither `spec.access` nor TLS for clients, but access control is still on, with the accounts of an earlier `spec.access`. The field was removed before `enabled: false` took effect, or the data is from a backup or from kept volumes. Calls without a token or password are refused.",
     action:
-      "Set `spec.access` and `spec.tls.clients` again, or open the store to everybody with `access: { enabled: false }`. If you manage the users yourself, delete the roles whose names begin with `system:serviceaccount:`.",
+      "Set `spec.access` and `spec.tls.clients` again, or open the store to everybody with `access: { enabled: false }`. If you manage the users yourself, delete the users and roles whose names begin with `system:serviceaccount:`.",
   },
   ImageWithoutTls: {
     meaning:
