@@ -5,7 +5,7 @@ export interface FlushBudgetRules {
   readonly max: number;
   /** The budget is at most this multiple of the last flush. */
   readonly growth: number;
-  /** The time that a flush may take in addition to that of a small one. */
+  /** How much longer than a small flush any flush may take. */
   readonly extraMs: number;
   /** The time that a flush may take in total. */
   readonly totalMs: number;
@@ -37,7 +37,7 @@ export class FlushBudget {
 
   flushed(amount: number, tookMs: number): void {
     const { min, growth, extraMs, totalMs } = this.#rules;
-    // Such a flush had only other changes, of any size.
+    // A flush that used none of this budget may still have been large, so it ends the series of small ones.
     if (amount === 0) this.#smallFlushesMs.length = 0;
     else if (amount <= 2 * min) this.#smallFlushesMs.push(tookMs);
     if (this.#smallFlushesMs.length > SMALL_FLUSHES) this.#smallFlushesMs.shift();

@@ -6,7 +6,7 @@ import { RangePlaces } from "./range-places.ts";
 import type { Replica } from "./replica.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
 
-/** As if each record had to be read from a slow disk. */
+/** With these limits each step ends after one record, as it does on a very slow disk. */
 const noTime = { scanStepMaxMs: 0, watchStepMaxMs: 0 };
 const keys = Array.from({ length: 50 }, (_, at) => `key ${at}`);
 const everything = { start: Buffer.alloc(0), end: Buffer.alloc(0) };
