@@ -71,6 +71,15 @@ describe("runbooks", () => {
     }
   });
 
+  it("don't list refusals by the replica that refuses, which readers would take for the faulty one", () => {
+    for (const query of documents.flatMap(({ text }) => queriesOf(text)))
+      expect(query).not.toMatch(/\breplica\b.*rstore_peer_refused_total/);
+  });
+
+  it("name `wrong-member` as the sign of two clusters, because replicas check the member id first", () => {
+    expect(read("runbooks/store.md")).toMatch(/^\| disks of different clusters.*`wrong-member`/m);
+  });
+
   it("ask to check each export through `kubectl exec`, which can cut it off without an error", () => {
     for (const { name, text } of [...documents, { name: "backup", text: read("guide/backup.md") }]) {
       for (const [steps] of text.matchAll(/kubectl exec \S+ -- rstore export .*\n.*/g))
