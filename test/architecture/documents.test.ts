@@ -146,6 +146,10 @@ describe("references in the documents", () => {
       tls: { members: "Disabled", clients: "Disabled", metrics: "Disabled" },
     });
   });
+  it("the way back to operator 0.1.0 names the port that the Services lose", () => {
+    const sections = readRepositoryFile("docs/guide/install.md").split(/^#+ /m);
+    expect(sections.find((text) => text.startsWith("Back to operator 0.1.0"))).toContain("port 2379");
+  });
   it("docs/faults.md has one row for every fault id that code, tests and decisions use", () => {
     const texts = [
       ...loadSources(["replica", "operator", "client", "charts", "test"]),
