@@ -355,8 +355,13 @@ describe("pings within request bodies", () => {
     expect(await upload(4 * mebibyte)).toBe(64);
   });
 
-  test("are not sent to a server with a small window", async () => {
-    const upload = await uploader(4 * mebibyte);
-    expect(await upload(mebibyte)).toBe(0);
+  test.each([1, 4])("are also sent to a server with a window of %i MiB", async (mebibytes) => {
+    const upload = await uploader(mebibytes * mebibyte);
+    expect(await upload(50_000)).toBe(1);
+  });
+
+  test("are not sent with small requests", async () => {
+    const upload = await uploader(mebibyte);
+    for (let i = 0; i < 4; i++) expect(await upload(10_000)).toBe(0);
   });
 });

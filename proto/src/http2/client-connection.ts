@@ -78,8 +78,8 @@ export class ClientConnection {
       sent: (stream) => {
         stream.isSent = true;
       },
-      sentPart: (stream, bytes) => {
-        if (this.#bodyPings.isDueAfter(bytes, stream.sendWindowBytes)) this.ping(() => {});
+      sentPart: (bytes) => {
+        if (this.#bodyPings.isDueAfter(bytes)) this.ping(() => {});
       },
       drained: () => {},
     });

@@ -28,7 +28,7 @@ export interface SenderEvents<Stream extends SendingStream> {
   /** Called when the last frame was added to the output. */
   sent(stream: Stream): void;
   /** Called when a part of a body, but not the last one, was added to the output. */
-  sentPart?(stream: Stream, bytes: number): void;
+  sentPart?(bytes: number): void;
   drained(stream: Stream): void;
 }
 
@@ -134,7 +134,7 @@ export class StreamSender<Stream extends SendingStream> {
     this.#output.frame(frameTypes.data, isLast ? frameFlags.endStream : 0, stream.id, data);
     this.#windowBytes -= data.length;
     stream.sendWindowBytes -= data.length;
-    if (!isLast) this.#events.sentPart?.(stream, data.length);
+    if (!isLast) this.#events.sentPart?.(data.length);
     return isLast;
   }
 }
