@@ -1,10 +1,11 @@
 import { create } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { expect, test } from "vitest";
 import { clientOf, replica } from "../../testing/client-harness.ts";
 import { wireError } from "../../testing/fake-replica.ts";
-import { createNext } from "./create-backup.ts";
+import { createNext, readParts } from "./create-backup.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -43,4 +44,29 @@ test("an increment continues the backups of its own cluster, although another on
     });
   expect(await next(entry("c2", 90), entry("c1", 40))).toMatchObject({ afterRevision: 40, revision: 50 });
   expect(await next(entry("c2", 90))).toMatchObject({ afterRevision: 0, revision: 50 });
+});
+
+test("a backup that keeps breaking off names the time limit of a proxy once, and goes on", async () => {
+  let breaks = 0;
+  async function* breakingBackup(request: ReadBackupRequest) {
+    for await (const response of readBackup(request)) {
+      yield response;
+      if (breaks++ < 4) throw new ConnectError("timeout", Code.Unavailable);
+    }
+  }
+  const lines: string[] = [];
+  const parts = readParts(clientOf([await replica({ readBackup: breakingBackup })]), {
+    after: undefined,
+    earlier: [],
+    key: undefined,
+    compression: "none",
+    serializable: false,
+    timeoutMs: 10_000,
+    signal: new AbortController().signal,
+    say: (line) => lines.push(line),
+  });
+  let last: string | undefined;
+  for await (const part of parts) last = part.case;
+  expect(last).toBe("end");
+  expect(lines.map((line) => line.includes("proxy"))).toEqual([false, false, false, true, false]);
 });

@@ -34,6 +34,8 @@ export function needsFullCopy(error: unknown): error is RstoreError {
 
 /** A backup that has begun waits this long for an unreachable cluster. */
 const PATIENCE_MS = 60_000;
+/** Restarts of replicas explain fewer breaks. Behind a proxy with a time limit, a backup never ends. */
+const BREAKS_BEFORE_ADVICE = 3;
 
 /**
  * Writes the changes since the last backup of this cluster, or a full copy if there is none or some changes were
@@ -78,8 +80,14 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     clusterId: after === undefined ? 0n : BigInt(`0x${after.clusterId}`),
     consistency: serializable ? Consistency.SERIALIZABLE : Consistency.LINEARIZABLE,
   };
-  const onBreak = (url: string, why: string, waitMs: number): void =>
+  let breaks = 0;
+  const onBreak = (url: string, why: string, waitMs: number): void => {
     options.say(`the backup from ${url} broke off: ${why}. Trying again for up to ${waitMs / 1000} s`);
+    if (++breaks !== BREAKS_BEFORE_ADVICE) return;
+    options.say(
+      "the backup keeps breaking off: if it passes a proxy, remove the proxy's time limit for responses, or call a replica directly",
+    );
+  };
   try {
     const parts = readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
     for await (const part of parts) {
