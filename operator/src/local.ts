@@ -26,3 +26,4 @@ export { type Ports, type SlotAddress, slotAddress, slotAddresses } from "./plat
 export { readStatusFile, type StoredResource } from "./platform/process/status-file.ts";
 export { readStoreFile, storeFilePath, writeReplicas } from "./platform/process/store-file.ts";
 export { localCommand, storeFolder } from "./platform/process/store-folder.ts";
+export { droppedOrigins } from "./platform/process/template.ts";

@@ -154,6 +154,23 @@ test.each([
   expect(warnings).toMatchObject(expected);
 });
 
+test("a replica starts with wildcards within allowed origins, and warns of each", async () => {
+  const any = "127.0.0.1:0";
+  const listens = { clientListen: any, peerListen: any, metricsListen: any };
+  const allowedOrigins = "https://*.app.example, https://app.example, *, http://*:5173";
+  const config = loadConfig({ dataDir: path, ...listens, allowedOrigins, reserveBytes: 0 }, {});
+  const origins: unknown[] = [];
+  const log = new ReplicaEvents({
+    level: "warn",
+    write: (_, fields) => {
+      if (fields.msgId === "replica.origin.wildcard") origins.push(fields.origin);
+    },
+  });
+  const replica = await startReplica(config, log, () => {});
+  await replica.stop();
+  expect(origins).toEqual(["https://*.app.example", "http://*:5173"]);
+});
+
 test("during a reset the replica answers every request, and refuses those that need its data", async () => {
   const [client, peer, metrics] = [await freePort(), await freePort(), await freePort()];
   const [clientListen, peerListen, metricsListen] = [client, peer, metrics].map(

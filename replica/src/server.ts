@@ -17,6 +17,7 @@ import { decodeConfiguration } from "./raft/confchange/codec.ts";
 import { nestedDirectoryProblem } from "./restore/nested-directory.ts";
 import { refuseUnfinishedRestore } from "./restore/restore-mark.ts";
 import { ownAccessRoutes } from "./rpc/access-service.ts";
+import { wildcardOrigins } from "./rpc/allowed-origins.ts";
 import { createBackupApi } from "./rpc/backup-service.ts";
 import { type ClientServer, type ClientServerOptions, createClientServer } from "./rpc/client-server.ts";
 import { clusterRoutes } from "./rpc/cluster-service.ts";
@@ -149,6 +150,7 @@ export async function startReplica(
   for (const task of tasks) task.start();
   const stopDiskChecks = checkDiskWithoutMember(lifecycle, disk);
   reportHidden(config, log);
+  for (const origin of wildcardOrigins(allowedOrigins)) log.record("replica.origin.wildcard", { origin });
   recordStarted(config, log, { clientServer, peerServer, probes });
   return {
     leave: () => joiner.leave(),

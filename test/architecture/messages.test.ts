@@ -58,6 +58,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
       "replica.leave.failed",
       "replica.lines.lost",
       "replica.loopback",
+      "replica.origin.wildcard",
       "replica.removed",
       "replica.reset",
       "storage.repaired",

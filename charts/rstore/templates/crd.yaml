@@ -906,7 +906,7 @@ spec:
                     - Keys
                     - Hashes
                 allowedOrigins:
-                  description: "Origins of web pages that may call the store from browsers, such as `https://app.example`; `*` for all. Absent: none."
+                  description: "Origins of web pages that may call the store from browsers, such as `https://app.example`; `*` for all. An entry with `*` in its host or port matches no page. Absent: none."
                   maxItems: 100
                   type: array
                   items:

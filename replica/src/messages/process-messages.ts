@@ -59,6 +59,14 @@ export const processMessages = defineMessages({
       "The name stands for loopback here. Debian and Ubuntu write such a line for the host's name into /etc/hosts.",
     action: "Change the setting or /etc/hosts, unless all callers of this port run on this machine.",
   },
+  "replica.origin.wildcard": {
+    level: "warn",
+    text: "the allowed origin {origin} matches no page, because * is not a wildcard within an origin: list each origin in full",
+    fields: { origin: "the entry of the setting" },
+    meaning: "The replica compares origins exactly. The other entries of the setting apply.",
+    action:
+      "Replace the entry in `--allowed-origins`, or in `spec.allowedOrigins`, with the origins of your pages.",
+  },
   "replica.founded": {
     level: "info",
     text: "bootstraps cluster {cluster}",

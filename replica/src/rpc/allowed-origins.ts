@@ -79,6 +79,11 @@ export class AllowedOrigins {
   }
 }
 
+/** The entries of the setting that look like patterns. Origins are compared exactly, so these match no page. */
+export function wildcardOrigins(origins: string): string[] {
+  return splitOrigins(origins).filter((origin) => origin !== "*" && origin.includes("*"));
+}
+
 export function refusalOf(stranger: string): string {
   return `pages of ${stranger} may not call this replica: see its setting --allowed-origins`;
 }

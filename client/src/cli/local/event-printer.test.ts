@@ -69,3 +69,19 @@ test("lost connections between replicas are not printed while all replicas stop"
   log(0, "[08:42:01.947] WARN: low", '    msgId: "disk.low"');
   expect(printed()).toBe('r0     | [08:42:01.947] WARN: low\nr0     |     msgId: "disk.low"\n');
 });
+
+test.each(["printAddresses", "onSpecChanged"] as const)(
+  "%s names the origins that replicas don't get",
+  (event) => {
+    const { printer, printed } = newPrinter();
+    const allowedOrigins = ["*", "http://localhost:*", "https://App.example:443", "http://app.example:99999"];
+    printer[event](
+      { metadata: { generation: 1 }, spec: { replicas: 1, allowedOrigins } } as StoredResource,
+      [],
+    );
+    expect(printed().match(/\S+(?= matches no page)/g)).toEqual([
+      "http://localhost:*",
+      "http://app.example:99999",
+    ]);
+  },
+);

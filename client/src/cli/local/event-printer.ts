@@ -1,4 +1,5 @@
 import {
+  droppedOrigins,
   isSettled,
   type LocalStoreEvents,
   type Plan,
@@ -62,7 +63,7 @@ export class EventPrinter implements LocalStoreEvents {
 
   printAddresses({ spec }: StoredResource, unused: readonly string[]): void {
     this.#output.printAddresses(slotAddresses(spec.replicas, this.#ports, this.#folder), this.#folder);
-    this.#printUnused(unused);
+    this.#printUnused(spec, unused);
   }
 
   /** Errors after this call are not printed, because they result from the stopping replicas. */
@@ -113,7 +114,7 @@ export class EventPrinter implements LocalStoreEvents {
       `store.yaml was edited (generation ${metadata.generation}): ${spec.replicas} ${plural(spec.replicas, "replica")}`,
     );
     this.#wasSettled = false;
-    this.#printUnused(unused);
+    this.#printUnused(spec, unused);
   };
 
   readonly onTurn = (resource: StoredResource, { findings, steps }: Plan, input: PlanInput): void => {
@@ -158,7 +159,12 @@ export class EventPrinter implements LocalStoreEvents {
     this.#wasSettled = settled;
   }
 
-  #printUnused(unused: readonly string[]): void {
+  #printUnused({ allowedOrigins }: StoredResource["spec"], unused: readonly string[]): void {
+    for (const origin of droppedOrigins(allowedOrigins)) {
+      this.#output.printAlert(
+        `the allowed origin ${origin} matches no page, because its host or port is invalid: list each origin in full`,
+      );
+    }
     if (unused.length > 0) this.#output.print(`ignored on one machine: ${unused.join(", ")}`);
   }
 }

@@ -265,7 +265,7 @@ export const specSchema = z
       .max(100)
       .optional()
       .describe(
-        "Origins of web pages that may call the store from browsers, such as `https://app.example`; `*` for all. Absent: none.",
+        "Origins of web pages that may call the store from browsers, such as `https://app.example`; `*` for all. An entry with `*` in its host or port matches no page. Absent: none.",
       ),
     tracing: tracingSchema.optional(),
     paused: z

@@ -44,3 +44,8 @@ export function templateFrom({
   const hash = createHash("sha256").update(flags.join(" ")).digest("hex").slice(0, 16);
   return { flags, hash };
 }
+
+/** The allowed origins that the template leaves out, such as `http://localhost:*`. Replicas can't warn of them. */
+export function droppedOrigins(origins: readonly string[] = []): string[] {
+  return origins.filter((origin) => originsSetting([origin]) === undefined);
+}
