@@ -61,6 +61,8 @@ export class Endpoints {
   #next = 0;
   /** How often an endpoint that had answered has failed. */
   losses = 0;
+  /** Receives the headers of calls and scans before their callers get the response. It must not throw. */
+  onHeader: ((header: ResponseHeader | undefined) => void) | undefined;
 
   /** `onSilent` is called when an endpoint with calls in progress does not answer a ping. */
   constructor(urls: readonly string[], connect: Connect, onSilent: (endpoint: Endpoint) => void = () => {}) {
@@ -168,7 +170,12 @@ export class Endpoints {
 
   /** Learns the leader from a response. A response with a lower term is ignored, because it names a former leader. */
   observe(header: ResponseHeader | undefined): void {
-    if (header === undefined || header.leaderClientUrl === "") return;
+    if (header !== undefined && header.leaderClientUrl !== "") this.#observeLeader(header);
+    // The listener may close the client, which must also close the endpoint of a new leader.
+    this.onHeader?.(header);
+  }
+
+  #observeLeader(header: ResponseHeader): void {
     const { leaderClientUrl, clusterId, term } = header;
     if (this.#leader?.clusterId === clusterId) {
       if (term < this.#leader.term) return;

@@ -61,6 +61,7 @@ export function scanRange(
     const responses = (onProgress: () => void) => answers(calls, attempt, range, onProgress);
     for await (const response of withinSilence(responses, silenceMaxMs, silent)) {
       attempt.heard();
+      calls.endpoints.onHeader?.(response.header);
       cluster.expect(response.header?.clusterId ?? 0n);
       checkRange(range, response.keyValues);
       onRead?.(response.revision);

@@ -9,6 +9,7 @@ import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
+import { ImportCluster } from "./import-cluster.ts";
 import { JoinedExports, unfinishedMax } from "./joined-exports.ts";
 import { type KeyLine, parseExportLine, parseSkippedLine } from "./key-line.ts";
 import { openSource, type Source } from "./open-source.ts";
@@ -86,9 +87,10 @@ export async function importKeys(context: CommandContext, options: ImportOptions
       throw stopped(signal ?? putError ?? error, name, window, rest);
     }
   };
+  const runInOneCluster = (client: Client) => ImportCluster.with(client, () => run(client));
   try {
     if (dryRun) await run(undefined);
-    else await context.withClient(run, { isLong: true, firstCall: firstPut.promise });
+    else await context.withClient(runInOneCluster, { isLong: true, firstCall: firstPut.promise });
     await context.print(countsJson(counts, options), () => countsText(counts, options));
     if (exports.unfinishedCount === 0) return;
   } finally {

@@ -1,6 +1,8 @@
+import type { Client } from "../../client.ts";
 import { refuseSeveralClusters } from "../ask-replicas.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
+import { ImportCluster } from "../copy/import-cluster.ts";
 import { numberText, ProgressBar } from "../copy/progress-bar.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -45,34 +47,34 @@ const corruptWarning =
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
   await refuseSeveralClusters(context);
   const etcd = new EtcdClient({ ...options, timeoutMs: context.options.timeout });
-  try {
-    await context.withClient(
-      async (client) => {
-        // A scan waits for the replicas without a deadline.
-        const { header } = await client.listMembers();
-        const range = new EtcdRange(etcd, options.prefix);
-        await checkSidesDiffer(range, header.clusterId, options);
-        await LeaseCalls.with(
-          context,
-          async (calls) => {
-            const leases = new LeaseCopies(etcd, calls, { isSameStore: etcd.clusterId === header.clusterId });
-            const mirror = new Mirror({
-              range,
-              client,
-              leases,
-              patienceMs,
-              destination: options.destination,
-              deleteExtra: options.deleteExtra,
-              onSilence: () =>
-                context.progress("waiting for rstore: is it down, without a leader, or behind a slow link?"),
-            });
-            await new EtcdImport({ context, options, range, leases, mirror }).run();
-          },
-          { timeoutMs: patienceMs },
-        );
+  const run = async (client: Client, cluster: ImportCluster): Promise<void> => {
+    // A scan waits for the replicas without a deadline.
+    const { header } = await client.listMembers();
+    const range = new EtcdRange(etcd, options.prefix);
+    await checkSidesDiffer(range, header.clusterId, options);
+    await LeaseCalls.with(
+      context,
+      async (calls) => {
+        const leases = new LeaseCopies(etcd, calls, { isSameStore: etcd.clusterId === header.clusterId });
+        const mirror = new Mirror({
+          range,
+          client,
+          leases,
+          patienceMs,
+          destination: options.destination,
+          deleteExtra: options.deleteExtra,
+          onSilence: () =>
+            context.progress("waiting for rstore: is it down, without a leader, or behind a slow link?"),
+        });
+        await new EtcdImport({ context, options, range, leases, mirror, cluster }).run();
       },
-      { isLong: true },
+      { timeoutMs: patienceMs, checkHeader: (header) => cluster.expect(header) },
     );
+  };
+  try {
+    await context.withClient((client) => ImportCluster.with(client, (cluster) => run(client, cluster)), {
+      isLong: true,
+    });
   } finally {
     etcd.close();
   }
@@ -99,6 +101,7 @@ interface ImportParts {
   readonly range: EtcdRange;
   readonly leases: LeaseCopies;
   readonly mirror: Mirror;
+  readonly cluster: ImportCluster;
 }
 
 class EtcdImport {
@@ -131,7 +134,7 @@ class EtcdImport {
   }
 
   async #import(): Promise<void> {
-    const { context, options, range, leases } = this.#parts;
+    const { context, options, range, leases, cluster } = this.#parts;
     await this.#maybeWarnOfCorruption();
     const keys = await this.#atRevision((revision) => this.#check(revision));
     if (keys === 0) {
@@ -154,6 +157,7 @@ class EtcdImport {
     try {
       const revision = await this.#write();
       await this.#maybeWarnOfCorruption();
+      cluster.throwIfChanged();
       await this.#tellEnd(revision);
     } finally {
       ending.abort();

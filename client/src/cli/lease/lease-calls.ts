@@ -1,3 +1,4 @@
+import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { revokeAdvice } from "../../retry.ts";
 import type { CommandContext } from "../context.ts";
@@ -10,26 +11,35 @@ export interface LeaseState {
   readonly keys: readonly Uint8Array[];
 }
 
+interface LeaseCallsOptions {
+  readonly timeoutMs?: number;
+  /** Receives the header of each grant, renewal and `get`. If it throws, the call fails with that error. */
+  readonly checkHeader?: (header: ResponseHeader | undefined) => void;
+}
+
 /** Calls for leases that outlive this process. The client library renews only leases that it granted itself. */
 export class LeaseCalls {
   readonly #calls: DirectCalls;
+  readonly #checkHeader: LeaseCallsOptions["checkHeader"];
 
-  private constructor(calls: DirectCalls) {
+  private constructor(calls: DirectCalls, { checkHeader }: LeaseCallsOptions) {
     this.#calls = calls;
+    this.#checkHeader = checkHeader;
   }
 
   static with<T>(
     context: CommandContext,
     call: (leases: LeaseCalls) => Promise<T>,
-    options: { readonly timeoutMs?: number } = {},
+    options: LeaseCallsOptions = {},
   ): Promise<T> {
-    return DirectCalls.with(context, (calls) => call(new LeaseCalls(calls)), options);
+    return DirectCalls.with(context, (calls) => call(new LeaseCalls(calls, options)), options);
   }
 
   async grant(ttlMs: number, id: bigint): Promise<{ readonly id: bigint; readonly ttlMs: bigint }> {
     const request = { ttlMs: BigInt(Math.ceil(ttlMs)), lease: id };
     // A second grant with a chosen id would fail because the lease exists, so it is treated as a write.
     const answer = await this.#calls.call(LeaseService.method.grant, request, { write: id !== 0n });
+    this.#checkHeader?.(answer.header);
     return { id: answer.lease, ttlMs: answer.ttlMs };
   }
 
@@ -41,7 +51,9 @@ export class LeaseCalls {
   /** Returns the TTLs in the order of the ids. */
   async keepAliveAll(ids: readonly bigint[], signal?: AbortSignal): Promise<readonly bigint[]> {
     const request = { leases: [...ids] };
-    return (await this.#calls.call(LeaseService.method.keepAlive, request, signal && { signal })).ttlMs;
+    const answer = await this.#calls.call(LeaseService.method.keepAlive, request, signal && { signal });
+    this.#checkHeader?.(answer.header);
+    return answer.ttlMs;
   }
 
   async revoke(id: bigint): Promise<{ readonly revision: bigint; readonly deleted: bigint }> {
@@ -54,6 +66,7 @@ export class LeaseCalls {
     for (;;) {
       const request = { lease: id, keys: withKeys, afterKey: keys.at(-1) ?? new Uint8Array(0) };
       const answer = await this.#calls.call(LeaseService.method.getLease, request);
+      this.#checkHeader?.(answer.header);
       for (const key of answer.keys) keys.push(key);
       if (!answer.more) return { ttlMs: answer.ttlMs, remainingMs: answer.remainingMs, keys };
     }
