@@ -92,6 +92,27 @@ it.each([
     "is not issued for both servers and clients",
   ],
   [
+    "whose key may not sign, which etcd accepts",
+    () =>
+      opensslAuthority({
+        name: "a",
+        issuer: root,
+        key: usual.key,
+        extensions: [...member, "keyUsage=keyEncipherment"],
+      }),
+    "keyUsage lacks digitalSignature",
+  ],
+  [
+    "below an authority that is only for servers",
+    () => {
+      const extensions = ["basicConstraints=critical,CA:true", "extendedKeyUsage=serverAuth"];
+      const limited = opensslAuthority({ name: "site", issuer: root, key: site.key, extensions });
+      const own = opensslAuthority({ name: "a", issuer: limited, key: usual.key, extensions: member });
+      return { ...own, cert: own.cert + limited.cert };
+    },
+    "extendedKeyUsage of an authority",
+  ],
+  [
     "with a name that its authority does not permit",
     () => {
       const extensions = ["basicConstraints=critical,CA:true", "nameConstraints=permitted;DNS:b.example"];

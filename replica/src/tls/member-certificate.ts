@@ -4,6 +4,7 @@ import { duplexPair } from "node:stream";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Certificate, CertificateFiles } from "./certificate.ts";
+import { CLIENT_AUTHENTICATION, SERVER_AUTHENTICATION, wrongUsageText } from "./key-usage.ts";
 import { callerFrom, hostOf } from "./port-caller.ts";
 import { codeText, reasonOf } from "./tls-acceptor.ts";
 
@@ -16,12 +17,16 @@ export async function memberRefusal(
   { certFile, caFile }: CertificateFiles,
   peerUrl: string,
 ): Promise<string | undefined> {
-  if (callerFrom(new X509Certificate(certificate.cert))?.isAt(peerUrl) !== true) {
+  const own = new X509Certificate(certificate.cert);
+  if (callerFrom(own)?.isAt(peerUrl) !== true) {
     return `is not valid for ${hostOf(peerUrl)}, the host of --peer-advertise`;
   }
   const error = await connectToItself(certificate);
   if (error === undefined || /^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(error)) return undefined;
-  if (error === "INVALID_PURPOSE") return "is not issued for both servers and clients (extendedKeyUsage)";
+  if (error === "INVALID_PURPOSE") {
+    const cause = wrongUsageText(own, [SERVER_AUTHENTICATION, CLIENT_AUTHENTICATION]);
+    return `is not issued for both servers and clients (${cause})`;
+  }
   if (error === "UNABLE_TO_GET_ISSUER_CERT") return `can't be verified: ${caFile} lacks the root certificate`;
   if (!isWithoutIssuer(error)) return `can't be verified by ${caFile}: ${codeText(error)}`;
   return `was not issued by an authority in ${caFile}, or ${certFile} lacks an intermediate certificate`;

@@ -1,9 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { ADMINISTRATORS } from "@rstore/proto/words/administrators";
-
-/** Extended key usage: authentication of a server (RFC 5280 §4.2.1.12). */
-const SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
+import { SERVER_AUTHENTICATION } from "./key-usage.ts";
 
 /** The owner of a certificate that the authority of the members has issued. */
 export interface PortCaller {

@@ -4,6 +4,7 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Logger } from "../log.ts";
 import { certificateRefused } from "./connection-refusal.ts";
+import { CLIENT_AUTHENTICATION, wrongUsageText } from "./key-usage.ts";
 import type { ServerCertificate } from "./server-certificate.ts";
 
 export interface TlsAcceptorOptions {
@@ -101,12 +102,14 @@ export class TlsAcceptor {
  * Explains a code of OpenSSL. The code does not say which certificate of the chain has expired. So this function first
  * checks the dates of the caller's certificate.
  */
-function flawText(code: string, { validFromDate, validToDate }: X509Certificate): string {
+function flawText(code: string, certificate: X509Certificate): string {
+  const { validFromDate, validToDate } = certificate;
   const nowMs = Date.now();
   if (nowMs >= validToDate.getTime()) return `it expired at ${validToDate.toISOString()}`;
   if (nowMs < validFromDate.getTime()) return `it is not valid before ${validFromDate.toISOString()}`;
   if (code === "CERT_HAS_EXPIRED") return "its authority has expired";
-  if (code === "INVALID_PURPOSE") return "it is not issued for clients (extendedKeyUsage)";
+  if (code === "INVALID_PURPOSE")
+    return `it is not issued for clients (${wrongUsageText(certificate, [CLIENT_AUTHENTICATION])})`;
   if (code === "UNABLE_TO_GET_ISSUER_CERT")
     return "the port's file of authorities lacks the root certificate";
   if (!isWithoutIssuer(code)) return codeText(code);
