@@ -29,6 +29,8 @@ export interface MemberChange {
   readonly learners?: readonly Newcomer[];
   readonly promote?: readonly bigint[];
   readonly remove?: readonly bigint[];
+  /** New client URLs of members, by their ids. */
+  readonly clientUrls?: ReadonlyMap<bigint, string>;
   /** All voters after the change, if the user has named them. The change is not made if it would give other voters. */
   readonly voters?: ReadonlySet<bigint> | undefined;
   /** The number of voters after a replacement, as planned. If the old member is gone already, there must not be more. */
@@ -38,10 +40,11 @@ export interface MemberChange {
 /** The present configuration with the change. */
 export function withChange(
   list: MemberList,
-  { learners = [], promote = [], remove = [] }: MemberChange,
+  { learners = [], promote = [], remove = [], clientUrls }: MemberChange,
 ): TargetMember[] {
   const staying = targetFromList(list)
     .filter(({ id }) => !remove.includes(id))
+    .map((member) => ({ ...member, clientUrl: clientUrls?.get(member.id) ?? member.clientUrl }))
     .map((member): TargetMember => (promote.includes(member.id) ? { ...member, kind: "voter" } : member));
   const added = learners.filter(({ id }) => !staying.some((member) => member.id === id));
   return [...staying, ...added.map((newcomer): TargetMember => ({ ...newcomer, kind: "learner" }))];
@@ -64,11 +67,14 @@ export function hasChange(list: MemberList, change: MemberChange): boolean {
 /** The target may have other changes, too. If the change names all voters, the target must have exactly those. */
 export function includesChange(
   target: readonly TargetMember[],
-  { learners = [], promote = [], remove = [], voters }: MemberChange,
+  { learners = [], promote = [], remove = [], voters, clientUrls = new Map() }: MemberChange,
 ): boolean {
   const kinds = new Map(target.map(({ id, kind }) => [id, kind]));
   return (
     (voters === undefined || hasExactlyVoters(target, voters)) &&
+    [...clientUrls].every(([id, url]) =>
+      target.some((member) => member.id === id && member.clientUrl === url),
+    ) &&
     learners.every(({ id }) => kinds.has(id)) &&
     promote.every((id) => kinds.get(id) === "voter") &&
     remove.every((id) => !kinds.has(id))

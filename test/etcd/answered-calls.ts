@@ -21,7 +21,7 @@ const answers = new Map<DescMethod, string>([
   ],
   [
     Cluster.method.memberList,
-    "the members, with the client URLs that they advertise; for a caller with TLS, these begin with `https`",
+    "the members, with their [recorded client URLs](../guide/standalone.md#a-new-address-for-clients); for a caller with TLS, these begin with `https`",
   ],
   [memberAdd, membersAnswer],
   [memberRemove, membersAnswer],

@@ -117,6 +117,13 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       const message = `${flags.replace} can't replace itself: nothing was changed. Either it has replaced the old member already, or it still runs with its old data`;
       throw new CliError(exitCodes.notApplied, message);
     }
+    // Only a replica that is a member already can have another URL than the given one.
+    const clientUrl = flags.clientUrl?.trim() || newcomer.clientUrl;
+    if (clientUrl !== newcomer.clientUrl) {
+      context.progress(`changing its client URL from ${newcomer.clientUrl} to ${clientUrl}`);
+      const clientUrls = new Map([[newcomer.id, clientUrl]]);
+      await changeConfiguration(client, { clientUrls }, changeOptions(context, flags.wait));
+    }
     const list = await client.listMembers();
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.length === 0) return printList(context, list);

@@ -136,6 +136,25 @@ test("add: learner, then voter after it has caught up; each change contains the 
   expect(list.members.at(-1)).toMatchObject({ id: "0000000000000004", name: "d", clientUrl: "http://d:1" });
 });
 
+test.each([
+  { kind: MemberKind.VOTER, flags: [] },
+  { kind: MemberKind.LEARNER, flags: ["--learner"] },
+])(
+  "add $flags changes the client URL of a member only if --client-url names another",
+  async ({ kind, flags }) => {
+    members.push({ ...voter(4n, "d", newcomer.url), kind });
+    const expected = members.map((member) =>
+      member.id === 4n ? { ...member, clientUrl: "http://d:2379" } : member,
+    );
+    const add = (...more: string[]) => rstore("member", "add", "--peer-url", newcomer.url, ...flags, ...more);
+    const listed = { code: 0, stdout: expect.stringContaining("http://d:2379") };
+    for (const url of ["http://d:2379", "http://d:2379", ""])
+      expect(await add("--client-url", url)).toMatchObject(listed);
+    expect(await add()).toMatchObject(listed);
+    expect(changes).toMatchObject([{ members: expected }]);
+  },
+);
+
 test("member list says why a new member lists no members", async () => {
   members = [];
   const { code, stderr } = await rstore("member", "list", "--serializable");
