@@ -75,6 +75,7 @@ async function grant(
     status = {},
     generation = 1,
     isOld = false,
+    clusterVersion = 3,
   } = {},
 ) {
   const slots = [{ index: 0, report: { kind: "member", memberId: "a", clusterId: "c1" } }];
@@ -83,7 +84,7 @@ async function grant(
   const observation = {
     input,
     addresses: new Map([[0, server.address]]),
-    clusterVersion: isOld ? undefined : 3,
+    clusterVersion: isOld ? undefined : clusterVersion,
   };
   const log = { record: () => {} } as unknown as AccessParts["log"];
   const env = [{ name: "RSTORE_CLIENT_TLS", value: of.clientTls }];
@@ -127,6 +128,29 @@ it("does not change the rights on a volume of another cluster", async () => {
 it("asks for no tokens while a pod has no TLS for clients", async () => {
   expect(await grant(0, { of: plain })).toEqual([]);
   expect(changes).toEqual([]);
+});
+
+it("reports at once that the store is open while the spec holds the cluster version", async () => {
+  const of = { ...store, spec: { ...store.spec, clusterVersionMax: 1 } };
+  const message = expect.stringMatching(/everybody may read and write.*spec\.clusterVersionMax/);
+  for (const seconds of [0, 1])
+    expect(await grant(seconds, { of, clusterVersion: 1 })).toEqual([
+      { level: "trouble", reason: "AccessNotGranted", message },
+    ]);
+  expect(client.objects.has("ConfigMap web/rstore-ca.demo.shop")).toBe(true);
+  // The limit has no effect on a cluster whose version is higher already.
+  expect(await grant(2, { of })).toEqual([]);
+  expect(changes.at(-1)).toBe("enable");
+});
+
+it("settles with access control off at a cluster version without users, and adds the accounts later", async () => {
+  const of = { ...store, spec: { ...store.spec, access: { ...store.spec.access!, enabled: false } } };
+  failure = new Error("this needs cluster version 3");
+  expect(await grant(0, { of, clusterVersion: 1 })).toEqual([]);
+  expect(await grant(1, { of, isOld: true })).toEqual([]);
+  failure = undefined;
+  await grant(2, { of });
+  expect(changes).toContain("addUser");
 });
 
 it("checks again after a minute", async () => {

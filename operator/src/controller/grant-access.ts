@@ -24,6 +24,13 @@ const checkEveryMs = 60_000;
  */
 const patienceMs = 30_000;
 const shownKeyMaxCharacters = 64;
+const clusterVersionWithUsers = 3;
+
+const openWhileHeld: Finding = {
+  level: "trouble",
+  reason: "AccessNotGranted",
+  message: `spec.access is not applied, so everybody may read and write every key: access control needs cluster version ${clusterVersionWithUsers}. Remove spec.clusterVersionMax, which ends the way back to 0.1.0`,
+};
 
 export interface AccessParts extends KeepParts {
   readonly observation: Pick<Observation, "input" | "addresses" | "clusterVersion">;
@@ -40,7 +47,7 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   const { store, nowMs, observation } = parts;
   const { input } = observation;
   const address = memberToAsk(observation);
-  const { access, paused } = store.spec;
+  const { access, paused, clusterVersionMax = clusterVersionWithUsers } = store.spec;
   if (paused || input.deleting || address === undefined) return input;
   const { generation } = input;
   if (access === undefined) {
@@ -54,7 +61,9 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   if (isFresh) return input;
   // Without TLS, tokens could be read on the way. secureStore reports a missing certificate.
   const isPlain = (pod: V1Pod): boolean => tlsModeOf(pod, "clients") === "off";
-  const mustWait = access.enabled && [...parts.pods].some(isPlain);
+  const lacksUsers = (observation.clusterVersion ?? 1) < clusterVersionWithUsers;
+  const isHeldOpen = access.enabled && lacksUsers && clusterVersionMax < clusterVersionWithUsers;
+  const mustWait = access.enabled ? isHeldOpen || [...parts.pods].some(isPlain) : lacksUsers;
   const problems = [
     ...(mustWait ? [] : await problemsOf(() => changeRights(parts, address))),
     ...(await publishToClients(parts, memory.authority)),
@@ -66,6 +75,7 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   const lasting = problems.filter((problem) => nowMs - since.get(problem)! >= patienceMs);
   const pending = isApplied || problems.length === 0 ? [] : [progressFrom(problems)];
   const findings = lasting.length === 0 ? pending : [troubleFrom(lasting)];
+  if (isHeldOpen) findings.unshift(openWhileHeld);
   return { ...input, findings: [...(input.findings ?? []), ...findings] };
 }
 

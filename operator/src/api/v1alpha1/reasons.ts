@@ -225,7 +225,7 @@ const degraded = {
   },
   AccessNotGranted: {
     meaning:
-      "A part of `spec.access` could not be put in force, such as a role that does not exist, or a namespace in which the operator may not write ConfigMaps. A role or range that the store refuses does not keep access control off.",
+      "A part of `spec.access` could not be put in force, such as a role that does not exist, or a namespace in which the operator may not write ConfigMaps. A role or range that the store refuses does not keep access control off. While `spec.clusterVersionMax` holds the cluster version below 3, access control is off.",
     action: "Correct what the message names. The operator tries again by itself.",
   },
   AccessLeftOn: {
