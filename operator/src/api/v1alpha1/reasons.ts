@@ -238,7 +238,7 @@ const degraded = {
     meaning:
       "The image of the named pods has no TLS. Their ports serve plain connections, whatever `spec.tls` asks for.",
     action:
-      "Set `spec.version` or `spec.image` to a version that has it. Every image with a tag `0.1.x` counts as one without TLS, so give your own image another tag.",
+      "Set `spec.version` or `spec.image` to a version that has it. Every image with a tag `0.1.x` counts as one without TLS, so give your own image another tag. If a change back to 0.1.0 is stuck, return to the newer version, set `members`, `clients` and `metrics` of `spec.tls` to `Disabled`, and try again when the store is settled.",
   },
   BackupLate: {
     meaning:
