@@ -117,13 +117,7 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       const message = `${flags.replace} can't replace itself: nothing was changed. Either it has replaced the old member already, or it still runs with its old data`;
       throw new CliError(exitCodes.notApplied, message);
     }
-    // Only a replica that is a member already can have another URL than the given one.
-    const clientUrl = flags.clientUrl?.trim() || newcomer.clientUrl;
-    if (clientUrl !== newcomer.clientUrl) {
-      context.progress(`changing its client URL from ${newcomer.clientUrl} to ${clientUrl}`);
-      const clientUrls = new Map([[newcomer.id, clientUrl]]);
-      await changeConfiguration(client, { clientUrls }, changeOptions(context, flags.wait));
-    }
+    await maybeRecordClientUrl(context, client, newcomer, flags);
     const list = await client.listMembers();
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.length === 0) return printList(context, list);
@@ -141,6 +135,31 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       await changeVoters(context, client, list, { add: [newcomer], remove, votersMax }, flags.wait);
     }
   });
+}
+
+/**
+ * Changes the client URL of an existing member, but only to the one that it advertises. A repeated script may still name
+ * the URL from before a move, or from before TLS was turned on.
+ */
+async function maybeRecordClientUrl(
+  context: CommandContext,
+  client: Client,
+  { id, clientUrl: listedUrl }: Newcomer,
+  flags: AddFlags,
+): Promise<void> {
+  const givenUrl = normalUrl(flags.clientUrl?.trim() || listedUrl);
+  // A blank replica already has the given URL.
+  if (givenUrl === normalUrl(listedUrl)) return;
+  const { clientUrl } = await atGivenPeer(askIdentity(flags.peerUrl.trim(), peerOptions(context)));
+  if (givenUrl !== normalUrl(clientUrl)) {
+    context.progress(
+      `note: its client URL stays ${listedUrl}, because --client-url differs from its --client-advertise, ${clientUrl}. To change the URL, restart the replica with the new one first`,
+    );
+    return;
+  }
+  context.progress(`changing its client URL from ${listedUrl} to ${clientUrl}`);
+  const clientUrls = new Map([[id, clientUrl]]);
+  await changeConfiguration(client, { clientUrls }, changeOptions(context, flags.wait));
 }
 
 /** The member that is to be replaced, and the other members when the command began. */

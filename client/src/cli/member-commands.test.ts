@@ -140,20 +140,33 @@ test.each([
   { kind: MemberKind.VOTER, flags: [] },
   { kind: MemberKind.LEARNER, flags: ["--learner"] },
 ])(
-  "add $flags changes the client URL of a member only if --client-url names another",
+  "add $flags changes the client URL of a member if --client-url names the one that it advertises",
   async ({ kind, flags }) => {
     members.push({ ...voter(4n, "d", newcomer.url), kind });
     const expected = members.map((member) =>
-      member.id === 4n ? { ...member, clientUrl: "http://d:2379" } : member,
+      member.id === 4n ? { ...member, clientUrl: "http://d:1" } : member,
     );
     const add = (...more: string[]) => rstore("member", "add", "--peer-url", newcomer.url, ...flags, ...more);
-    const listed = { code: 0, stdout: expect.stringContaining("http://d:2379") };
-    for (const url of ["http://d:2379", "http://d:2379", ""])
+    const listed = { code: 0, stdout: expect.stringContaining("http://d:1") };
+    for (const more of [[], ["--client-url", ""]]) expect(await add(...more)).toMatchObject({ code: 0 });
+    expect(changes).toEqual([]);
+    for (const url of ["http://d:1/", "http://d:1"])
       expect(await add("--client-url", url)).toMatchObject(listed);
     expect(await add()).toMatchObject(listed);
     expect(changes).toMatchObject([{ members: expected }]);
   },
 );
+
+test("a repeated add does not bring back a client URL that the member no longer advertises", async () => {
+  members.push({ ...voter(4n, "d", newcomer.url), clientUrl: "http://d:1" });
+  for (const url of ["http://old:1", "https://d:1"]) {
+    expect(await rstore("member", "add", "--peer-url", newcomer.url, "--client-url", url)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("its client URL stays http://d:1"),
+    });
+  }
+  expect(changes).toEqual([]);
+});
 
 test("member list says why a new member lists no members", async () => {
   members = [];
