@@ -123,7 +123,7 @@ test("after damage, other URLs get only the usual timeout, since they may name t
   );
   await parts.next();
   await failure(parts.next());
-  expect(onBreak).toHaveBeenCalledWith(damaged.url, expect.stringContaining("NOT_READY"), 10_000);
+  expect(onBreak).toHaveBeenCalledWith(damaged.url, expect.objectContaining({ reason: "not-ready" }), 10_000);
 });
 
 test("a backup comes from another member if the only given one is damaged (B7)", async () => {

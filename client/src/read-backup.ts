@@ -24,8 +24,8 @@ interface ReadBackupOptions {
   /** How long no replica may answer after that. */
   readonly patienceMs: number;
   readonly signal: AbortSignal;
-  /** Called when a backup breaks off halfway, before it is retried. */
-  readonly onBreak?: (url: string, why: string, waitMs: number) => void;
+  /** Called when a backup breaks off halfway, before it is retried. It may throw to end the retries. */
+  readonly onBreak?: (url: string, error: AttemptError, waitMs: number) => void;
 }
 
 interface Failure {
@@ -98,7 +98,7 @@ export async function* readBackup(
         untilMs = performance.now() + waitMs;
         // A full member ends each backup after its first parts, until it has removed its compacted history.
         afterMs = Math.min(FIRST_BREAK_PAUSE_MS * 2 ** breaks++, waitMs / 10);
-        onBreak?.(endpoint.url, error.message, waitMs);
+        onBreak?.(endpoint.url, error, waitMs);
       }
       endpoints.failed(endpoint, performance.now());
       const weight = weightOf(error, endpoint);

@@ -1,10 +1,12 @@
 import type { BackupBegin } from "@rstore/proto/rstore/v1/backup";
 import { Consistency } from "@rstore/proto/rstore/v1/kv";
+import type { AttemptError } from "../../attempt-error.ts";
 import { idText } from "../../bytes.ts";
 import type { Client } from "../../client.ts";
 import { RstoreError } from "../../errors.ts";
 import { type BackupPart, readBackup } from "../../read-backup.ts";
 import { version } from "../../version.ts";
+import { CliError, exitCodes } from "../exit-codes.ts";
 import { staleNote } from "../stale-note.ts";
 import { BackupError } from "./backup-error.ts";
 import { BackupWriter, type WriterOptions } from "./format/backup-writer.ts";
@@ -34,8 +36,12 @@ export function needsFullCopy(error: unknown): error is RstoreError {
 
 /** A backup that has begun waits this long for an unreachable cluster. */
 const PATIENCE_MS = 60_000;
-/** Restarts of replicas explain fewer breaks. Behind a proxy with a time limit, a backup never ends. */
+/** Restarts of replicas explain fewer breaks. Behind a proxy with a time limit, each attempt breaks off. */
 const BREAKS_BEFORE_ADVICE = 3;
+const BREAKS_MAX = 30;
+/** A full member ends each backup until it has removed its compacted history. These attempts take about an hour. */
+const NOT_READY_BREAKS_MAX = 600;
+const PROXY_ADVICE = "remove the proxy's time limit for responses, or call a replica directly";
 
 /**
  * Writes the changes since the last backup of this cluster, or a full copy if there is none or some changes were
@@ -80,14 +86,7 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     clusterId: after === undefined ? 0n : BigInt(`0x${after.clusterId}`),
     consistency: serializable ? Consistency.SERIALIZABLE : Consistency.LINEARIZABLE,
   };
-  let breaks = 0;
-  const onBreak = (url: string, why: string, waitMs: number): void => {
-    options.say(`the backup from ${url} broke off: ${why}. Trying again for up to ${waitMs / 1000} s`);
-    if (++breaks !== BREAKS_BEFORE_ADVICE) return;
-    options.say(
-      "the backup keeps breaking off: if it passes a proxy, remove the proxy's time limit for responses, or call a replica directly",
-    );
-  };
+  const onBreak = limitBreaks(options.say);
   try {
     const parts = readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
     for await (const part of parts) {
@@ -100,6 +99,27 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     const message = `the answering member is behind the last backup, which has revision ${request.afterRevision}: if a majority is up, leave out --serializable`;
     throw new RstoreError(error.reason, message, { cause: error });
   }
+}
+
+/** Reports each break of one backup, and throws after too many. No attempt keeps the data of the one before. */
+export function limitBreaks(
+  say: CreateOptions["say"],
+): (url: string, error: AttemptError, waitMs: number) => void {
+  let breaks = 0;
+  let notReadyBreaks = 0;
+  return (url, { reason, message }, waitMs) => {
+    const isNotReady = reason === "not-ready";
+    const isLast = isNotReady ? ++notReadyBreaks >= NOT_READY_BREAKS_MAX : ++breaks >= BREAKS_MAX;
+    if (isLast) {
+      const failure = `the backup broke off ${breaks + notReadyBreaks} times, the last time at ${url}: ${message}`;
+      const advice = isNotReady ? "" : `. If the backup passes a proxy, ${PROXY_ADVICE}`;
+      throw new CliError(exitCodes.unavailable, failure + advice);
+    }
+    say(`the backup from ${url} broke off: ${message}. Trying again for up to ${waitMs / 1000} s`);
+    if (!isNotReady && breaks === BREAKS_BEFORE_ADVICE) {
+      say(`the backup keeps breaking off: if it passes a proxy, ${PROXY_ADVICE}`);
+    }
+  };
 }
 
 function reportAnswer(
