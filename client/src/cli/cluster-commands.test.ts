@@ -107,6 +107,16 @@ test("hash names a blank replica without waiting for it, and compares the others
   expect(JSON.parse(run.stdout)).toMatchObject({ equal: false, revision: 9 });
 });
 
+test.each([
+  ["hash", true],
+  ["status", false],
+])("if a member leaves its %s unanswered, hash advises more time: %s", async (method, advises) => {
+  const member = await replicaOf(0xc1n);
+  Object.assign(member.hooks.maintenance!, { [method]: () => new Promise(() => {}) });
+  const { code, stderr } = await runCli(["--endpoints", member.url, "--timeout", "2s", "hash", "--only"]);
+  expect([code, stderr.includes("raise --timeout")]).toEqual([6, advises]);
+});
+
 test("hash says which newer changes it has not compared if a member has no leader", async () => {
   const [member, cutOff] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
   member.hooks.maintenance!.status = () => ({ header: { ...member.header(), revision: 9n } });

@@ -184,6 +184,9 @@ function statusTable(all: readonly EndpointResult<ReplicaStatus>[]): Promise<str
 /** A replica reads all its data to compute the hash. By default it ends every request after a minute. */
 const hashTimeoutMs = 60_000;
 
+const SLOW_HASH_ADVICE =
+  "A hash reads the whole store, so a healthy member may need more time: raise --timeout, and above 60s also the replicas' --request-max-timeout-ms";
+
 function addHash(program: Command, io: CliIo): void {
   program
     .command("hash")
@@ -222,7 +225,13 @@ function addHash(program: Command, io: CliIo): void {
         }
       }
       if (all.some(({ error }) => error !== undefined)) {
-        throw new CliError(exitCodes.unavailable, "not every member answered");
+        const isSlow = all.some(
+          ({ error }, at) => error?.reason === "deadline-exceeded" && statuses[at]!.result !== undefined,
+        );
+        throw new CliError(
+          exitCodes.unavailable,
+          `not every member answered${isSlow ? `. ${SLOW_HASH_ADVICE}` : ""}`,
+        );
       }
       if (!equal) {
         const message =
