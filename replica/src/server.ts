@@ -208,6 +208,7 @@ async function openDirectory(
     onFatal: failed,
     commitDeadlineMs: config.diskDeadlineMs,
     logCacheMaxBytes: LOG_CACHE_MAX_BYTES,
+    snapshotStepTime: { clock: systemClock, maxMs: runtimeLimits.scanStepMaxMs },
     noted,
     logFlushed: (entries) => metrics.runtime.logFlushEntries.observe(entries),
   });

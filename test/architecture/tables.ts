@@ -136,6 +136,7 @@ export const folders: readonly Folder[] = [
       "proto/src/words",
       "replica/src/mvcc/bytes.ts",
       "replica/src/mvcc/meta.ts",
+      "replica/src/mvcc/step-budget.ts",
       "replica/src/mvcc/table-walk.ts",
       "replica/src/storage/system",
     ],

@@ -85,12 +85,12 @@ export class Housekeeping {
   #scrub(): void {
     const { clock, directory, limits, failed, metrics } = this.#parts;
     try {
-      const bounds = { maxRecords: limits.scrubMaxRecords, maxBytes: limits.scrubMaxBytes };
       const time = { clock, maxMs: limits.scanStepMaxMs };
-      const { records, passed } = directory.store.scrubStep({ ...bounds, isLate: startTimer(time) });
+      const budget = { maxRecords: limits.scrubMaxRecords, maxBytes: limits.scrubMaxBytes, time };
+      const { records, passed } = directory.store.scrubStep(budget);
       metrics.scrubbedRecords.increment(records);
       if (passed) metrics.scrubPasses.increment();
-      directory.store.checkMetaStep({ ...bounds, isLate: startTimer(time) });
+      directory.store.checkMetaStep(budget);
       this.#crossCheck();
     } catch (error) {
       failed(error);

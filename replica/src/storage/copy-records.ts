@@ -1,18 +1,22 @@
+import { StepMeter, type StepTime } from "../mvcc/step-budget.ts";
 import type { Environment } from "./environment.ts";
 import type { TableEngine } from "./machine.types.ts";
 
 /** Limits of one transaction of the copy. */
-const COPIED_AT_ONCE = { records: 2000, bytes: 2 * 1024 * 1024 };
+const COPIED_AT_ONCE = { maxRecords: 2000, maxBytes: 2 * 1024 * 1024 };
 
-/**
- * Copies all records of an environment into empty tables. Used for a data file that LMDB cannot copy compactly.
- * `proceed` is called between two steps and may throw to stop the copy.
- */
+interface CopySteps {
+  readonly time: StepTime | undefined;
+  /** Called between two steps. May throw to stop the copy. */
+  readonly proceed: () => void;
+}
+
+/** Copies all records of an environment into empty tables. Used for a data file that LMDB cannot copy compactly. */
 export async function copyRecords(
   from: Environment,
   to: TableEngine,
   tables: readonly string[],
-  proceed: () => void,
+  { time, proceed }: CopySteps,
 ): Promise<void> {
   const release = from.use();
   const view = from.view();
@@ -24,15 +28,15 @@ export async function copyRecords(
       let start: Uint8Array | undefined = new Uint8Array();
       while (start !== undefined) {
         const records: (readonly [Buffer, Buffer])[] = [];
-        let bytes = 0;
+        const meter = new StepMeter({ ...COPIED_AT_ONCE, time });
         let next: Uint8Array | undefined;
         for (const record of from.table(name).range({ start }, view)) {
-          if (records.length === COPIED_AT_ONCE.records || bytes >= COPIED_AT_ONCE.bytes) {
+          if (meter.spent) {
             next = record[0];
             break;
           }
           records.push(record);
-          bytes += record[0].byteLength + record[1].byteLength;
+          meter.spend(record[0].byteLength + record[1].byteLength);
         }
         const table = to.table(name);
         if (records.length > 0) {

@@ -1,7 +1,7 @@
 import { textFromBytes } from "../mvcc/bytes.ts";
+import { type StepBudget, StepMeter } from "../mvcc/step-budget.ts";
 import type { KvReader, KvWrite, ScanOptions } from "./kv-backend.types.ts";
 import { readSum, summandOf, sumWrite } from "./meta-sum.ts";
-import type { ScrubLimits } from "./types.ts";
 
 /** Reads verify checksums and throw on damage. */
 interface CheckedStore extends Pick<KvReader, "get"> {
@@ -39,17 +39,16 @@ export class MetaCheck {
   }
 
   /** Returns whether this step has completed a pass. */
-  step({ maxRecords, maxBytes, isLate }: ScrubLimits): boolean {
+  step(budget: StepBudget): boolean {
     const [store, pass] = [this.#store, this.#pass];
     this.#sum ??= this.#storedSum();
-    let [records, bytes] = [0, 0];
+    const meter = new StepMeter(budget);
     for (const [key, value] of store.scanWithLookups("meta", { start: pass.start, end: undefined })) {
-      if (records >= maxRecords || bytes >= maxBytes || (records > 0 && isLate?.())) {
+      if (meter.spent) {
         pass.start = key;
         return false;
       }
-      records++;
-      bytes += key.byteLength + value.byteLength;
+      meter.spend(key.byteLength + value.byteLength);
       pass.records++;
       pass.sum = (pass.sum + summandOf(key, value)) >>> 0;
     }

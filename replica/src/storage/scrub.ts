@@ -1,6 +1,7 @@
+import { type StepBudget, StepMeter } from "../mvcc/step-budget.ts";
 import { type TableScan, TableWalk } from "../mvcc/table-walk.ts";
 import type { Table } from "./kv-backend.types.ts";
-import type { ScrubLimits, ScrubProgress } from "./types.ts";
+import type { ScrubProgress } from "./types.ts";
 
 const order: readonly Table[] = ["meta", "cur", "idx", "rev"];
 
@@ -22,16 +23,17 @@ export class Scrub {
     this.#walk = undefined;
   }
 
-  step({ maxRecords, maxBytes, isLate }: ScrubLimits): ScrubProgress {
+  step(budget: StepBudget): ScrubProgress {
+    const meter = new StepMeter(budget);
     let records = 0;
     let bytes = 0;
     this.#walk ??= new TableWalk(order[this.#table]!, this.#scan);
     for (const [key, value] of this.#walk.rest()) {
-      if (records >= maxRecords || bytes >= maxBytes || (records > 0 && isLate?.())) {
-        return { records, bytes, passed: false };
-      }
+      if (meter.spent) return { records, bytes, passed: false };
+      const recordBytes = key.byteLength + value.byteLength;
+      meter.spend(recordBytes);
       records++;
-      bytes += key.byteLength + value.byteLength;
+      bytes += recordBytes;
     }
     this.#walk = undefined;
     this.#table = (this.#table + 1) % order.length;

@@ -2,6 +2,7 @@ import { createHash, type Hash } from "node:crypto";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { assert } from "../assert.ts";
+import type { StepBudget } from "../mvcc/step-budget.ts";
 import type { SnapshotMetadata } from "../raft/types.ts";
 import { copyRecords } from "./copy-records.ts";
 import { measureSpace } from "./disk-space.ts";
@@ -37,6 +38,7 @@ interface LocalSnapshot {
 export class LocalSnapshots implements SnapshotSource {
   readonly #context: OpenContext;
   readonly #environment: () => Environment;
+  readonly #budget: StepBudget;
   #current: LocalSnapshot | undefined;
   #creating: Promise<SnapshotDescription> | undefined;
   #isClosing = false;
@@ -47,6 +49,7 @@ export class LocalSnapshots implements SnapshotSource {
   constructor(context: OpenContext, environment: () => Environment) {
     this.#context = context;
     this.#environment = environment;
+    this.#budget = { ...verifiedAtOnce, time: context.options.snapshotStepTime };
   }
 
   current(): SnapshotDescription | undefined {
@@ -127,7 +130,10 @@ export class LocalSnapshots implements SnapshotSource {
     await machine.files.remove(file);
     const copy = machine.openTables(file, tables);
     try {
-      await copyRecords(environment, copy, tables, () => this.#proceed());
+      await copyRecords(environment, copy, tables, {
+        time: this.#budget.time,
+        proceed: () => this.#proceed(),
+      });
     } finally {
       await copy.close();
     }
@@ -146,12 +152,12 @@ export class LocalSnapshots implements SnapshotSource {
     const store = new StoreBackend(environment, { onScrubbed: () => undefined });
     // Lookups are not needed, because `#verifyCopy` checks the branch pages.
     const scrub = new Scrub((table, range) => store.scan(table, range));
-    while (!scrub.step(verifiedAtOnce).passed) await this.#pause();
+    while (!scrub.step(this.#budget).passed) await this.#pause();
   }
 
   /** Finds outdated users and leases. Only the snapshot fails: the store's own background check reports its damage. */
   async #verifyMeta(copy: StoreBackend): Promise<void> {
-    while (!copy.checkMetaStep(verifiedAtOnce)) await this.#pause();
+    while (!copy.checkMetaStep(this.#budget)) await this.#pause();
   }
 
   async #pause(): Promise<void> {

@@ -1,10 +1,12 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { quotaError } from "@rstore/proto/testing/quota-error";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 
 import type { FatalError } from "../errors.ts";
 import type { Machine } from "./machine.types.ts";
+import { Scrub } from "./scrub.ts";
+import { LmdbEngine } from "./system/lmdb-engine.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import {
   appliedWrites,
@@ -177,6 +179,22 @@ describe("making a snapshot", () => {
     await follower.snapshots.create();
     expect(follower.snapshots.storeLeaksPages, "the copy leaks no pages").toBe(false);
     expect(fatal).toEqual([]);
+  });
+
+  it("reads one record in each step if the disk is slow, also to copy a store that leaks pages", async () => {
+    const small = await openTest(path("small"));
+    await small.stampCluster(clusterId);
+    await small.log.append({ hardState: hardState(2, 7n, 5), entries: entriesOf(1, 5, 2) });
+    await fill(small, 5, 30);
+    await small.close();
+    leakPage(path("small/store/data.mdb"));
+    const slow = await openTest(path("small"), { snapshotStepTime: { clock: { nowMs: () => 0 }, maxMs: 0 } });
+    const [verify, copy] = [vi.spyOn(Scrub.prototype, "step"), vi.spyOn(LmdbEngine.prototype, "batch")];
+    onTestFinished(() => void vi.restoreAllMocks());
+    await slow.snapshots.create();
+    await slow.close();
+    expect(verify.mock.calls.length).toBeGreaterThan(30);
+    expect(copy.mock.calls.length).toBeGreaterThan(30);
   });
 
   it("after the store was given up, the next start sets it aside and keeps the log", async () => {

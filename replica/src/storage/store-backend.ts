@@ -1,5 +1,6 @@
 import { assert } from "../assert.ts";
 import { FatalError } from "../errors.ts";
+import type { StepBudget } from "../mvcc/step-budget.ts";
 import { type Environment, keyMaxBytes, transactionMaxOperations } from "./environment.ts";
 import type { KvWrite, ScanOptions, Table } from "./kv-backend.types.ts";
 import type { EngineTable } from "./machine.types.ts";
@@ -7,7 +8,7 @@ import { MetaCheck } from "./meta-check.ts";
 import { checksumBytes, checksumOf, verifiedValue } from "./record-checksum.ts";
 import { Scrub } from "./scrub.ts";
 import { appliedKey, decodeStoreMeta, type StoreMeta } from "./store-meta.ts";
-import type { DurableStore, ScrubLimits, ScrubProgress, StorageUsage } from "./types.ts";
+import type { DurableStore, ScrubProgress, StorageUsage } from "./types.ts";
 
 export const tables: readonly Table[] = ["meta", "rev", "cur", "idx"];
 
@@ -34,7 +35,7 @@ export class StoreBackend implements DurableStore {
   /** Stays set after a commit has failed, because its writes may still appear. */
   #isCommitting = false;
   #hasCommitted = false;
-  #postponedCheck: ScrubLimits | undefined;
+  #postponedCheck: StepBudget | undefined;
 
   constructor(environment: Environment, options: StoreBackendOptions) {
     this.#environment = environment;
@@ -167,15 +168,15 @@ export class StoreBackend implements DurableStore {
     return this.#environment.usage();
   }
 
-  scrubStep(limits: ScrubLimits): ScrubProgress {
-    const progress = this.#scrub.step(limits);
+  scrubStep(budget: StepBudget): ScrubProgress {
+    const progress = this.#scrub.step(budget);
     if (progress.passed && this.#hasCommitted) this.#options.onScrubbed();
     return progress;
   }
 
-  checkMetaStep(limits: ScrubLimits): boolean {
-    this.#postponedCheck = this.#isCommitting ? limits : undefined;
-    return !this.#isCommitting && this.#metaCheck.step(limits);
+  checkMetaStep(budget: StepBudget): boolean {
+    this.#postponedCheck = this.#isCommitting ? budget : undefined;
+    return !this.#isCommitting && this.#metaCheck.step(budget);
   }
 
   /** The number of records that LMDB has counted, including those that damage hides. */

@@ -1,4 +1,5 @@
 import type { FatalError } from "../errors.ts";
+import type { StepBudget, StepTime } from "../mvcc/step-budget.ts";
 import type {
   Configuration,
   Entry,
@@ -72,21 +73,14 @@ export interface DurableLog extends LogStorage {
 /** The durable store, as the state machine and the runtime use it. */
 export interface DurableStore extends KvBackend {
   /** Verifies the next records. Throws FatalError corruptStore on damage. */
-  scrubStep(limits: ScrubLimits): ScrubProgress;
+  scrubStep(budget: StepBudget): ScrubProgress;
   /**
    * Continues the search for missing and outdated records of `meta`, and returns whether a pass is complete. During a commit, the step is
    * postponed until the next commit begins. Throws FatalError corruptStore on damage.
    */
-  checkMetaStep(limits: ScrubLimits): boolean;
+  checkMetaStep(budget: StepBudget): boolean;
   /** Reports damage that a reader has found, which ends the process. Returns the error to throw. */
   damaged(what: string): Error;
-}
-
-export interface ScrubLimits {
-  readonly maxRecords: number;
-  readonly maxBytes: number;
-  /** Ends the step early, after at least one record. */
-  readonly isLate?: () => boolean;
 }
 
 export interface ScrubProgress {
@@ -298,6 +292,8 @@ export interface OpenOptions {
   readonly snapshotChunkBytes?: number;
   /** Space that stays free beside a snapshot, because log and store grow while it is written. Default 16 MiB. */
   readonly snapshotMarginBytes?: number;
+  /** Limits each step that reads records for a snapshot. */
+  readonly snapshotStepTime?: StepTime;
   /** Calls back once after a delay. The returned function cancels. Default: setTimeout. */
   readonly after?: (delayMs: number, callback: () => void) => () => void;
   readonly faults?: StorageFaults;
