@@ -2,6 +2,7 @@ import { assert } from "../assert.ts";
 import { NO_BYTES } from "../mvcc/bytes.ts";
 import { DELETE_MAX_KEYS, ENTRY_DELETE_MAX_KEYS, OVERLAY_FREEZE_BYTES } from "../mvcc/limits.ts";
 import type { FrozenBatch } from "../mvcc/overlay.ts";
+import { type StepTime, startTimer } from "../mvcc/step-budget.ts";
 import { Store } from "../mvcc/store.ts";
 import type { Configuration, Entry, IndexedConfiguration } from "../raft/types.ts";
 import type { KvReader } from "../storage/kv-backend.types.ts";
@@ -14,7 +15,7 @@ import { Members } from "./members.ts";
 import type { WriteOperation, WriteResult } from "./operation.ts";
 import { Operations } from "./operations.ts";
 import { StateHashes } from "./state-hashes.ts";
-import { dropUnfinished, loadUnfinished, saveUnfinished } from "./unfinished-entry.ts";
+import { dropUnfinished, isSuperseded, loadUnfinished, saveUnfinished } from "./unfinished-entry.ts";
 import { UnknownCommandError } from "./unknown-command.ts";
 
 export interface ApplierOptions {
@@ -37,6 +38,8 @@ export interface ApplierOptions {
   readonly cacheMaxBytes?: number;
   /** Keys that one step deletes. No result or hash depends on it. */
   readonly deleteStepMaxKeys?: number;
+  /** A step ends after this time, between two operations or within a long delete. No result or hash depends on it. */
+  readonly stepTime?: StepTime | undefined;
 }
 
 export interface AppliedEntry {
@@ -58,6 +61,7 @@ const NO_RESULTS: readonly WriteResult[] = [];
 /** The entry that is being applied, and the results so far. */
 interface Progress {
   readonly index: bigint;
+  readonly term: bigint;
   readonly operations: readonly WriteOperation[];
   readonly results: WriteResult[];
 }
@@ -81,6 +85,7 @@ export class Applier {
   #isProgressSaved: boolean;
   readonly #decodeConfiguration: (data: Uint8Array) => Configuration;
   readonly #clusterId: bigint;
+  readonly #stepTime: StepTime | undefined;
   #clusterVersion: number;
   #appliedIndex: bigint;
   #appliedTerm: bigint;
@@ -102,6 +107,7 @@ export class Applier {
     this.store = new Store(backend, cacheMaxBytes === undefined ? {} : { cacheMaxBytes });
     this.#decodeConfiguration = decodeConfiguration;
     this.#clusterId = clusterId;
+    this.#stepTime = options.stepTime;
     this.#comparedAfter = options.comparedAfter ?? 0n;
     this.#comparedFromTerm = options.comparedFromTerm ?? (() => 0n);
     this.#clusterVersion = Math.max(FIRST_CLUSTER_VERSION, meta.clusterVersion);
@@ -173,6 +179,11 @@ export class Applier {
     return this.store.overlay.full;
   }
 
+  /** False if a part of another entry with this index is applied. Only an uncommitted entry can differ in this way. */
+  canContinueWith(entry: Entry): boolean {
+    return !this.#isProgressSaved || !isSuperseded(this.store.overlay, entry);
+  }
+
   /**
    * Applies entries that follow the applied index. Throws UnknownCommandError for entries of a newer version, and
    * DivergedError if the state differs from the leader's. The process must then end, and no later batch may be
@@ -196,6 +207,7 @@ export class Applier {
     const { index, term } = entry;
     assert(index === this.#appliedIndex + 1n, "entries are applied in order, each once");
     assert(term >= this.#appliedTerm, "terms do not decrease along the log");
+    assert(this.canContinueWith(entry), "an unfinished entry is continued only by itself");
     let results: readonly WriteResult[] | undefined = NO_RESULTS;
     let configuration: IndexedConfiguration | undefined;
     if (this.#progress === undefined && !this.#isProgressSaved) {
@@ -221,7 +233,7 @@ export class Applier {
     const batch = decodeCommandBatch(entry.data);
     if (this.#clusterVersion < TRANSACTIONS_VERSION) return this.#applyAtOnce(entry, batch);
     const { operations, stateHash, clusterTimeMs = 0, originTimeMs } = batch;
-    const progress: Progress = { index: entry.index, operations, results: [] };
+    const progress: Progress = { index: entry.index, term: entry.term, operations, results: [] };
     if (this.#isProgressSaved) {
       const { index, results, deleted } = loadUnfinished(this.store.overlay)!;
       assert(index === entry.index, "the next entry to apply is the unfinished one");
@@ -239,9 +251,12 @@ export class Applier {
   /** Returns undefined if the entry is unfinished. */
   #applyFrom(progress: Progress): readonly WriteResult[] | undefined {
     const { operations, results } = progress;
+    const isLate = startTimer(this.#stepTime);
+    const doneBefore = results.length;
     while (results.length < operations.length) {
       const next = operations[results.length]!;
-      const result = this.operations.endsTurn(next) ? undefined : this.operations.apply(next);
+      const waits = this.operations.endsTurn(next) || (results.length > doneBefore && isLate());
+      const result = waits ? undefined : this.operations.apply(next, isLate);
       if (result === undefined) {
         this.#progress = progress;
         return undefined;

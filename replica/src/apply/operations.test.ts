@@ -339,6 +339,40 @@ describe("a range delete", () => {
   });
 });
 
+describe.each<{ name: string; operations: WriteOperation[]; steps: number }>([
+  { name: "many writes", operations: [put("a"), txn([put("b"), put("c")]), remove("a")], steps: 3 },
+  { name: "a range delete", operations: [remove("k", "l")], steps: 6 },
+  { name: "a revoked lease", operations: [{ type: "lease-revoke", lease: 1n }], steps: 6 },
+  { name: "an expired lease", operations: [{ type: "expire", kind: "lease", id: 1n }], steps: 6 },
+])("an entry with $name that waits for the disk", ({ operations, steps }) => {
+  function prepared(maxMs: number) {
+    const member = new TestMember({ clock: { nowMs: () => 0 }, maxMs });
+    member.apply({ type: "lease-grant", lease: 1n, ttlMs: 1000 });
+    manyKeys(member, 5, { lease: 1n });
+    return { member, entry: member.propose(operations, 2000) };
+  }
+
+  test("takes several turns, with the same results", () => {
+    const [fast, slow] = [prepared(1), prepared(0)];
+    const answers = Array.from({ length: steps }, () => slow.member.applier.applyStep(slow.entry));
+    expect(answers.pop()!.results).toEqual(fast.member.applier.applyStep(fast.entry)!.results);
+    expect(answers).toEqual(Array(steps - 1).fill(undefined));
+  });
+
+  test("leaves the same state after a crash between any two turns", () => {
+    const fast = prepared(1);
+    fast.member.applier.apply([fast.entry]);
+    for (let done = 1; done < steps; done++) {
+      const { member, entry } = prepared(0);
+      for (let step = 0; step < done; step++) member.applier.applyStep(entry);
+      member.flush();
+      member.restart();
+      expect(member.applier.stateHash).toEqual(fast.member.applier.stateHash);
+      expect(member.keys).toEqual(fast.member.keys);
+    }
+  });
+});
+
 describe("a lease", () => {
   test("with the greatest id deletes only its own keys", () => {
     const member = new TestMember();

@@ -8,6 +8,7 @@ import {
   TURN_SCAN_KEYS,
   TXN_RESULT_MAX_BYTES,
 } from "../mvcc/limits.ts";
+import type { StepTimer } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
 import { AccessState } from "./access-state.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -118,7 +119,7 @@ export class Operations {
   }
 
   /** Returns undefined if the operation needs another step. */
-  apply(operation: WriteOperation): WriteResult | undefined {
+  apply(operation: WriteOperation, isLate: StepTimer): WriteResult | undefined {
     const { request, digest = 0, caller } = operation;
     // A later step of an operation is part of what was permitted.
     const refusal = this.#delete === undefined ? this.access.refusal(caller, operation) : undefined;
@@ -128,7 +129,7 @@ export class Operations {
       this.#count(answer);
       return answer;
     }
-    const result = this.#apply(operation);
+    const result = this.#apply(operation, isLate);
     if (result === undefined) return undefined;
     this.#delete = undefined;
     this.#count(result);
@@ -136,12 +137,12 @@ export class Operations {
     return result;
   }
 
-  #apply(operation: WriteOperation): WriteResult | undefined {
+  #apply(operation: WriteOperation, isLate: StepTimer): WriteResult | undefined {
     switch (operation.type) {
       case "put":
         return this.#put(operation);
       case "delete":
-        return this.#deleteKeys(operation);
+        return this.#deleteKeys(operation, isLate);
       case "compact": {
         const result = this.#store.compact(operation.revision, true);
         if (result.type === "compact") this.samples.dropBelow(operation.revision);
@@ -157,14 +158,14 @@ export class Operations {
       case "lease-renew":
         return this.leases.renew(operation.lease);
       case "lease-revoke":
-        return this.#revoke(operation.lease);
+        return this.#revoke(operation.lease, isLate);
       case "session-open":
         return this.sessions.open(operation.session, operation.ttlMs);
       case "session-close":
         this.sessions.close(operation.session);
         return { type: "session-close" };
       case "expire":
-        return this.#expire(operation);
+        return this.#expire(operation, isLate);
       case "access":
         return this.access.apply(operation.change);
     }
@@ -191,38 +192,38 @@ export class Operations {
   }
 
   /** Deletes any number of keys, unless the caller wants their previous values. */
-  #deleteKeys(operation: DeleteOperation): WriteResult | undefined {
+  #deleteKeys(operation: DeleteOperation, isLate: StepTimer): WriteResult | undefined {
     if (operation.end === undefined || operation.previous)
       return this.#store.delete(operation, DELETE_MAX_KEYS);
     const deletion = this.#longDelete();
-    const revision = deletion.ofRange(operation);
+    const revision = deletion.ofRange(operation, isLate);
     if (revision === undefined) return undefined;
     return { type: "delete", revision, deleted: deletion.deleted, previous: [] };
   }
 
-  #revoke(lease: bigint): WriteResult | undefined {
+  #revoke(lease: bigint, isLate: StepTimer): WriteResult | undefined {
     if (this.leases.get(lease) === undefined) {
       return { type: "refused", refusal: { reason: "lease-not-found", lease } };
     }
-    const end = this.#end(lease);
+    const end = this.#end(lease, isLate);
     return end === undefined ? undefined : { type: "lease-revoke", ...end };
   }
 
   /** Checks again whether the lease or session has ended: an earlier entry may have renewed it. */
-  #expire({ kind, id }: ExpireOperation): WriteResult | undefined {
+  #expire({ kind, id }: ExpireOperation, isLate: StepTimer): WriteResult | undefined {
     const none = { revision: this.#store.revision, deleted: 0 };
     if (kind === "session") {
       if (this.sessions.isOver(id)) this.sessions.close(id);
       return { type: "expire", ...none };
     }
     if (this.#delete === undefined && !this.leases.isOver(id)) return { type: "expire", ...none };
-    const end = this.#end(id);
+    const end = this.#end(id, isLate);
     return end === undefined ? undefined : { type: "expire", ...end };
   }
 
-  #end(lease: bigint): { revision: bigint; deleted: number } | undefined {
+  #end(lease: bigint, isLate: StepTimer): { revision: bigint; deleted: number } | undefined {
     const deletion = this.#longDelete();
-    const revision = deletion.ofLease(lease);
+    const revision = deletion.ofLease(lease, isLate);
     if (revision === undefined) return undefined;
     this.leases.remove(lease);
     return { revision, deleted: deletion.deleted };

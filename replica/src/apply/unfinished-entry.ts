@@ -1,11 +1,14 @@
 import { ByteReader, ByteWriter, bytesFromText, sizedBytes, VARINT_MAX_BYTES } from "../mvcc/bytes.ts";
 import type { Overlay } from "../mvcc/overlay.ts";
 import { UnknownFormatError } from "../mvcc/records.ts";
+import type { Entry } from "../raft/types.ts";
 import type { WriteResult } from "./operation.ts";
 import { decodeResult, encodeResult } from "./result-codec.ts";
 
 const KEY = bytesFromText("unfinished");
 const FORMAT = 1;
+/** Record in table `meta`: index and term of the entry, 8 bytes each. Separate, because older builds read only format 1. */
+const TERM_KEY = bytesFromText("unfinished/term");
 
 /** The entry after the applied index, if only part of its changes are in the store. */
 export interface UnfinishedEntry {
@@ -20,7 +23,10 @@ export interface UnfinishedEntry {
  * Record in table `meta`: format (1 byte), index (8 bytes), deleted keys, number of results, and each result with its
  * length.
  */
-export function saveUnfinished(overlay: Overlay, { index, results, deleted }: UnfinishedEntry): void {
+export function saveUnfinished(
+  overlay: Overlay,
+  { index, term, results, deleted }: UnfinishedEntry & Pick<Entry, "term">,
+): void {
   const encoded = results.map(encodeResult);
   const sizeBytes = encoded.reduce((sum, data) => sum + sizedBytes(data), 9 + 2 * VARINT_MAX_BYTES);
   const writer = new ByteWriter(sizeBytes);
@@ -31,6 +37,21 @@ export function saveUnfinished(overlay: Overlay, { index, results, deleted }: Un
   writer.varint(encoded.length);
   for (const data of encoded) writer.sized(data);
   overlay.set("meta", KEY, writer.end());
+  const position = Buffer.alloc(16);
+  position.writeBigUInt64BE(index);
+  position.writeBigUInt64BE(term, 8);
+  overlay.set("meta", TERM_KEY, position);
+}
+
+/**
+ * Whether the store has a part of another entry with this index. A member that has replaced a lost store by a snapshot keeps
+ * its log, which may end with entries that were never committed.
+ */
+export function isSuperseded(overlay: Overlay, { index, term }: Entry): boolean {
+  const record = overlay.get("meta", TERM_KEY);
+  if (record === undefined) return false;
+  const reader = new ByteReader(record);
+  return reader.big64() === index && reader.big64() !== term;
 }
 
 export function loadUnfinished(overlay: Overlay): UnfinishedEntry | undefined {
@@ -49,4 +70,5 @@ export function loadUnfinished(overlay: Overlay): UnfinishedEntry | undefined {
 
 export function dropUnfinished(overlay: Overlay): void {
   overlay.delete("meta", KEY);
+  overlay.delete("meta", TERM_KEY);
 }

@@ -107,8 +107,9 @@ export const storageMessages = defineMessages({
     fields: { index: "of the entry", tookMs: "to apply it" },
     repeats: { everyMs: 10_000, by: [] },
     meaning:
-      "One entry changed very many keys, or the replica has too little processor time. All other work waited.",
-    action: "Delete ranges in smaller parts, or give the replica more processor time.",
+      "One entry changed very many keys, its keys had to be read from the disk, or the replica has too little processor time. All other work waited.",
+    action:
+      "Delete ranges in smaller parts, or give the replica more processor time. If the store is larger than its memory, give it more memory.",
   },
   "log.compacted": {
     level: "debug",

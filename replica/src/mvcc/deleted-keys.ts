@@ -1,6 +1,7 @@
 import type { KeyState } from "./history.ts";
 import type { HistoryRecords } from "./history-records.ts";
 import { DELETE_PREVIOUS_MAX_BYTES } from "./limits.ts";
+import type { StepTimer } from "./step-budget.ts";
 import type { KeyValue } from "./types.ts";
 
 /** An existing key and its newest state. */
@@ -10,11 +11,11 @@ export interface LiveKey {
 }
 
 /** The first keys of a range that is to be deleted. They are collected, because a write ends the iteration. */
-export function firstKeys(live: Iterable<LiveKey>, limit: number): LiveKey[] {
+export function firstKeys(live: Iterable<LiveKey>, limit: number, isLate?: StepTimer): LiveKey[] {
   const keys: LiveKey[] = [];
   for (const key of live) {
     keys.push(key);
-    if (keys.length >= limit) break;
+    if (keys.length >= limit || isLate?.()) break;
   }
   return keys;
 }

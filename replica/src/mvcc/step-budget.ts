@@ -7,8 +7,10 @@ export interface StepTime {
   readonly maxMs: number;
 }
 
-/** Returns a function that tells whether the time has passed since this call. */
-export function startTimer(time: StepTime | undefined): () => boolean {
+/** Tells whether the time of a step has passed. Once true, it stays true. */
+export type StepTimer = () => boolean;
+
+export function startTimer(time: StepTime | undefined): StepTimer {
   if (time === undefined) return () => false;
   const endMs = time.clock.nowMs() + time.maxMs;
   return () => time.clock.nowMs() >= endMs;
@@ -23,7 +25,7 @@ export interface StepBudget {
 
 /** The rest of a budget. */
 export class StepMeter {
-  readonly #isLate: () => boolean;
+  readonly #isLate: StepTimer;
   #records: number;
   #bytes: number;
 

@@ -27,6 +27,7 @@ import { readRange, scanEnd } from "./range.ts";
 import { decodeEvent, decodeState, type EventRecord } from "./records.ts";
 import type { KeySlot } from "./slot-cache.ts";
 import { StateFilter } from "./state-filter.ts";
+import type { StepTimer } from "./step-budget.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep, RevisionRefusal } from "./types.ts";
 
 /** Revisions are numbers internally. With a million changes per second they last 285 years. */
@@ -225,11 +226,11 @@ export class Store {
   }
 
   /**
-   * Deletes and returns the first keys of a range at the open revision. If there are fewer than `maxKeys`, the range is
-   * now empty.
+   * Deletes and returns the first keys of a range at the open revision. If there are fewer than `maxKeys` and time is left,
+   * the range is now empty.
    */
-  deleteFirst(range: KeyRange, maxKeys: number): Uint8Array[] {
-    const victims = firstKeys(this.live(range), maxKeys);
+  deleteFirst(range: KeyRange, maxKeys: number, isLate?: StepTimer): Uint8Array[] {
+    const victims = firstKeys(this.live(range), maxKeys, isLate);
     for (const victim of victims) this.#bury(victim);
     return victims.map(({ key }) => key);
   }

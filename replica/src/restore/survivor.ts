@@ -84,6 +84,7 @@ export class Survivor {
     for (let next = first; next <= log.lastIndex(); ) {
       const entries = log.entries(next, log.lastIndex() + 1n, READ_MAX_BYTES);
       for (const entry of entries) {
+        if (!this.applier.canContinueWith(entry)) return;
         this.#timeMs = timeOf(entry) ?? this.#timeMs;
         if (entry.index > this.applier.appliedIndex) this.applier.apply([entry]);
       }

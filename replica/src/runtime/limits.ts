@@ -136,13 +136,13 @@ export const limits = {
   slowApplyMs: 100,
   /** Bytes of entries that are applied in one turn of the loop. */
   applyTurnMaxBytes: 1024 * 1024,
-  /** No further entry is applied in a turn after this time. */
+  /** No further entry is applied in a turn after this time. An entry that takes longer continues in the next turn. */
   applyTurnMaxMs: 100,
   /** Keys of a long range delete or a lease that are deleted in one turn. */
   deleteStepMaxKeys: DELETE_STEP_MAX_KEYS,
   /** Keys that one synchronous step of a range read, hash or compaction visits. */
   scanStepMaxKeys: 1000,
-  /** A step of a range read, hash, backup, scrub or compaction also ends after this time. Several of them may share a turn. */
+  /** A step of a range read, hash, backup, snapshot, scrub or compaction also ends after this time. Several of them may share a turn. */
   scanStepMaxMs: 25,
   /** Records of compacted history that one flush removes, in addition to those that make up for new writes. */
   flushMaxRemovals: 4000,

@@ -67,7 +67,7 @@ export class StateMachine {
   }
 
   #load(): Applier {
-    const { store, clusterId, logLastIndex, comparedFromTerm, limits } = this.#parts;
+    const { store, clock, clusterId, logLastIndex, comparedFromTerm, limits } = this.#parts;
     const { deleteStepMaxKeys } = limits;
     const applier = new Applier({
       backend: store,
@@ -76,6 +76,7 @@ export class StateMachine {
       comparedAfter: logLastIndex,
       comparedFromTerm,
       deleteStepMaxKeys,
+      stepTime: { clock, maxMs: limits.applyTurnMaxMs },
     });
     const damage = applier.store.crossCheck.checkNewest();
     if (damage !== undefined) throw store.damaged(damage);

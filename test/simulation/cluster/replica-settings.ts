@@ -114,6 +114,8 @@ function drawLimits(shape: Shape, random: Random): RuntimeLimits {
   return {
     ...drawn,
     ...(drawn.entryTargetBytes === 200 && backlog),
+    // Simulated work takes no time, so only this limit makes an entry pause after each operation.
+    ...(drawn.applyTurnMaxBytes === 1 && { applyTurnMaxMs: 0 }),
     ...(drawn.applyTurnMaxBytes === 100 && { flushMinBytes: 2000, flushMinRemovals: 4 }),
   };
 }

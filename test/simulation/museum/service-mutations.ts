@@ -39,8 +39,8 @@ export const serviceMutations: readonly Mutation[] = [
     themes: ["leases"],
     faults: ["C8"],
     file: "apply/long-delete.ts",
-    search: "for (const key of keys) this.#store.deleteFirst",
-    replace: "for (const key of keys.slice(1)) this.#store.deleteFirst",
+    search: "this.#store.deleteFirst({ start: key",
+    replace: "if (keys.length > 0) this.#store.deleteFirst({ start: key",
   },
   {
     name: "applies-a-request-again",

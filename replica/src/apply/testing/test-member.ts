@@ -1,4 +1,5 @@
 import { NO_BYTES } from "../../mvcc/bytes.ts";
+import type { StepTime } from "../../mvcc/step-budget.ts";
 import { MemoryBackend } from "../../mvcc/testing/memory-backend.ts";
 import type { Entry } from "../../raft/types.ts";
 import { Applier } from "../applier.ts";
@@ -10,10 +11,13 @@ import type { WriteOperation, WriteResult } from "../operation.ts";
 /** A member whose log is a list. It can restart from its disk at any point. */
 export class TestMember {
   backend = new MemoryBackend();
-  applier = this.#start();
+  applier: Applier;
+  readonly #stepTime: StepTime | undefined;
   readonly #log: Entry[] = [];
 
-  constructor() {
+  constructor(stepTime?: StepTime) {
+    this.#stepTime = stepTime;
+    this.applier = this.#start();
     this.#append({ type: "configuration", data: Uint8Array.of(TRANSACTIONS_VERSION) });
     this.applier.apply(this.#log);
   }
@@ -24,7 +28,12 @@ export class TestMember {
       const context = encodeMemberRecords(records, version);
       return { voters: [1n], outgoing: [], learners: [], learnersNext: [], context };
     };
-    return new Applier({ backend: this.backend, clusterId: 7n, decodeConfiguration });
+    return new Applier({
+      backend: this.backend,
+      clusterId: 7n,
+      decodeConfiguration,
+      stepTime: this.#stepTime,
+    });
   }
 
   #append(entry: Pick<Entry, "type" | "data">): Entry {
