@@ -180,7 +180,7 @@ export class Watches {
   /** Reads a part of the history for the groups that were up to date, and for one of the others. */
   step(store: WatchedStore, budget: StepBudget): void {
     this.follow(store);
-    // The newest changes are in memory, and this turn may remove them if they are compacted.
+    // With a time limit, one watch that reads previous values from the disk would let a compaction overtake its whole group.
     const meter = new StepMeter({ ...budget, time: undefined });
     for (const group of this.#fresh) {
       if (meter.spent) break;

@@ -244,7 +244,7 @@ export const consensusCounted = {
   },
   applyDuration: {
     name: "rstore_raft_apply_duration_seconds",
-    help: "Time that applying a committed entry takes.",
+    help: "Time that applying a committed entry takes. Each step of a long entry counts separately.",
     type: "histogram",
     buckets: applyBucketsSeconds,
   },
