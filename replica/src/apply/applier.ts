@@ -179,7 +179,7 @@ export class Applier {
     return this.store.overlay.full;
   }
 
-  /** False if a part of another entry with this index is applied. Only an uncommitted entry can differ in this way. */
+  /** False if the store holds half of a different entry with the same index. The given entry was then never committed. */
   canContinueWith(entry: Entry): boolean {
     return !this.#isProgressSaved || !isSuperseded(this.store.overlay, entry);
   }

@@ -81,6 +81,19 @@ test("a watch that was up to date gets its changes in the turn that compacts the
   expect(outputs.join().match(/key \d+/g)).toEqual(keys);
 });
 
+test("an entry that is applied slowly lets other work run after each write", async () => {
+  const slow = await openLoneMember({
+    limits: { applyTurnMaxMs: 0 },
+    support: { clusterVersionSupported: 3 },
+  });
+  onTestFinished(() => slow.close());
+  const { member } = slow;
+  await vi.waitUntil(() => member.hasTransactions, 10_000);
+  const apply = vi.spyOn(member.machine, "apply");
+  await member.writes.write([anyPut(), anyPut(), anyPut()], { deadlineMs: soon(), forward: false });
+  expect(apply.mock.results.filter(({ value }) => value === undefined)).toHaveLength(2);
+});
+
 test("a short range that a pause has interrupted does not queue behind large ones", async () => {
   const take = vi.spyOn(RangePlaces.prototype, "take");
   onTestFinished(() => take.mockRestore());

@@ -292,7 +292,7 @@ export interface OpenOptions {
   readonly snapshotChunkBytes?: number;
   /** Space that stays free beside a snapshot, because log and store grow while it is written. Default 16 MiB. */
   readonly snapshotMarginBytes?: number;
-  /** Limits each step that reads records for a snapshot. */
+  /** How long creating a snapshot may read records before other work gets its turn. */
   readonly snapshotStepTime?: StepTime;
   /** Calls back once after a delay. The returned function cancels. Default: setTimeout. */
   readonly after?: (delayMs: number, callback: () => void) => () => void;

@@ -114,7 +114,7 @@ function drawLimits(shape: Shape, random: Random): RuntimeLimits {
   return {
     ...drawn,
     ...(drawn.entryTargetBytes === 200 && backlog),
-    // Simulated work takes no time, so only this limit makes an entry pause after each operation.
+    // Simulated work takes no time, so any limit above 0 is never reached. With 0, an entry pauses after each operation.
     ...(drawn.applyTurnMaxBytes === 1 && { applyTurnMaxMs: 0 }),
     ...(drawn.applyTurnMaxBytes === 100 && { flushMinBytes: 2000, flushMinRemovals: 4 }),
   };
