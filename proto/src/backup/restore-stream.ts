@@ -56,7 +56,9 @@ export interface SurvivorReport {
   /** The position of the last entry in its log. */
   readonly lastTerm: number;
   readonly lastIndex: number;
-  /** The revision and the keys with this entry. */
+  /** The store has only a part of this entry, from a snapshot. Entries of the log from here on were never committed. */
+  readonly unfinishedIndex?: number;
+  /** The revision and the keys that a recovery gives. */
   readonly revision: number;
   readonly keys: number;
   /** When the last write was proposed. Undefined if the log has none. */

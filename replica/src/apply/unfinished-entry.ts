@@ -2,6 +2,7 @@ import { ByteReader, ByteWriter, bytesFromText, sizedBytes, VARINT_MAX_BYTES } f
 import type { Overlay } from "../mvcc/overlay.ts";
 import { UnknownFormatError } from "../mvcc/records.ts";
 import type { Entry } from "../raft/types.ts";
+import type { KvReader } from "../storage/kv-backend.types.ts";
 import type { WriteResult } from "./operation.ts";
 import { decodeResult, encodeResult } from "./result-codec.ts";
 
@@ -47,15 +48,15 @@ export function saveUnfinished(
  * Whether the store has a part of another entry with this index. A member that has replaced a lost store by a snapshot keeps
  * its log, which may end with entries that were never committed.
  */
-export function isSuperseded(overlay: Overlay, { index, term }: Entry): boolean {
-  const record = overlay.get("meta", TERM_KEY);
+export function isSuperseded(store: Pick<KvReader, "get">, { index, term }: Entry): boolean {
+  const record = store.get("meta", TERM_KEY);
   if (record === undefined) return false;
   const reader = new ByteReader(record);
   return reader.big64() === index && reader.big64() !== term;
 }
 
-export function loadUnfinished(overlay: Overlay): UnfinishedEntry | undefined {
-  const record = overlay.get("meta", KEY);
+export function loadUnfinished(store: Pick<KvReader, "get">): UnfinishedEntry | undefined {
+  const record = store.get("meta", KEY);
   if (record === undefined) return undefined;
   const reader = new ByteReader(record);
   const format = reader.u8();

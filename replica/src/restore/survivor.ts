@@ -5,6 +5,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { Applier } from "../apply/applier.ts";
 import { decodeCommandBatch } from "../apply/command.ts";
+import { loadUnfinished } from "../apply/unfinished-entry.ts";
 import { FatalError } from "../errors.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
@@ -96,6 +97,7 @@ export class Survivor {
     const { identity, log, path } = this.#directory;
     const { store, members } = this.applier;
     const { voters = [], outgoing = [] } = members.configuration?.configuration ?? {};
+    const unfinished = loadUnfinished(store.overlay);
     return {
       dataDir: path,
       clusterId: formatId(identity.clusterId!),
@@ -105,7 +107,9 @@ export class Survivor {
       lastTerm: Number(log.term(log.lastIndex()) ?? 0n),
       lastIndex: Number(log.lastIndex()),
       revision: Number(store.revision),
-      keys: store.totalKeys,
+      // The keys of an unfinished delete still exist at the revision.
+      keys: store.totalKeys + (unfinished?.deleted ?? 0),
+      ...(unfinished && { unfinishedIndex: Number(unfinished.index) }),
       ...(this.#timeMs !== undefined && { time: new Date(this.#timeMs).toISOString() }),
     };
   }

@@ -1,4 +1,5 @@
 import { Applier } from "../apply/applier.ts";
+import { isSuperseded, loadUnfinished } from "../apply/unfinished-entry.ts";
 import { AssertionError } from "../assert.ts";
 import { EMPTY_HISTORY } from "../mvcc/meta.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
@@ -10,6 +11,7 @@ import type { Survey } from "./survey-store.ts";
 
 /** The state after the last entry that could be applied. */
 export interface Replayed {
+  /** May also have tombstones of the next revision, from an unfinished delete. */
   readonly reader: KvReader;
   readonly revision: number;
   readonly keys: number | undefined;
@@ -20,7 +22,7 @@ export interface Replayed {
 /** Applies the entries that the store lacks, in memory. As in a recovery, uncommitted entries count. */
 export function replayLog(
   store: KvReader,
-  { counters, newestRevision }: Omit<Survey, "gaps">,
+  { counters, meta, newestRevision }: Omit<Survey, "gaps">,
   log: SalvagedLog | undefined,
 ): Replayed {
   if (counters === undefined) {
@@ -28,11 +30,21 @@ export function replayLog(
     return { reader: store, revision: newestRevision, keys: undefined, laterWrites };
   }
   const { appliedIndex, appliedTerm, clusterId } = counters.applied;
-  const stored = { reader: store, revision: counters.history.revision, keys: counters.history.liveKeys };
+  const { revision, liveKeys, open } = counters.history;
+  // Only a long delete leaves a revision open. Its keys exist until the revision is closed.
+  const stored = { reader: store, revision, keys: liveKeys + (open?.sub ?? 0) };
   if (log === undefined) return { ...stored, laterWrites: "the log is missing or unreadable" };
   // A snapshot was installed, and the log was not reset yet.
-  if (log.entries.some(({ index, term }) => index === appliedIndex && term !== appliedTerm))
-    return { ...stored, laterWrites: undefined };
+  const isLogSuperseded = log.entries.some(
+    ({ index, term }) => index === appliedIndex && term !== appliedTerm,
+  );
+  const isUnfinished = open !== undefined || loadUnfinished(meta) !== undefined;
+  const lacksNext = isLogSuperseded || log.bounds.lastIndex <= appliedIndex;
+  if ((isUnfinished && lacksNext) || isNextSuperseded(log, { counters, meta })) {
+    const laterWrites = `the store has only a part of entry ${appliedIndex + 1n}, and the log lacks that entry`;
+    return { ...stored, laterWrites };
+  }
+  if (isLogSuperseded) return { ...stored, laterWrites: undefined };
   const entries = entriesAfter(log, appliedIndex);
   const applier = applyWhilePossible(store, clusterId, entries);
   const state = applier
@@ -57,22 +69,30 @@ export function replayLog(
 }
 
 /** Applies a log that was never compacted to an empty store. */
-export function replayFromStart(log: SalvagedLog, { counters }: Survey): Replayed | undefined {
+export function replayFromStart(log: SalvagedLog, { counters, meta }: Survey): Replayed | undefined {
   const clusterId = log.identity?.clusterId;
   if (clusterId === undefined) return undefined;
   const { appliedIndex, appliedTerm } = counters?.applied ?? {};
   const all = entriesAfter(log, 0n);
   // A snapshot may have superseded uncommitted entries.
   const agrees =
-    counters === undefined || all.some(({ index, term }) => index === appliedIndex && term === appliedTerm);
+    counters === undefined ||
+    (all.some(({ index, term }) => index === appliedIndex && term === appliedTerm) &&
+      !isNextSuperseded(log, { counters, meta }));
   const entries = agrees ? all : all.filter(({ index }) => index <= log.bounds.hardState.commit);
   const empty: KvReader = { get: () => undefined, scan: () => [].values() };
   const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId };
   return replayLog(
     empty,
-    { counters: { applied, history: EMPTY_HISTORY }, newestRevision: 0 },
+    { counters: { applied, history: EMPTY_HISTORY }, meta: empty, newestRevision: 0 },
     { ...log, entries },
   );
+}
+
+/** Whether the store has a part of its next entry, and the log has another entry with that index. */
+function isNextSuperseded(log: SalvagedLog, { counters, meta }: Pick<Survey, "counters" | "meta">): boolean {
+  const next = log.entries.find(({ index }) => index - 1n === counters?.applied.appliedIndex);
+  return next !== undefined && isSuperseded(meta, next);
 }
 
 /** The entries up to the first lost one. */

@@ -66,7 +66,8 @@ async function sendKeys(
     fromLog !== undefined && fromLog.revision >= Math.max(fromStore.revision, survey.newestRevision);
   const { reader, revision, keys: expectedKeys, laterWrites } = usesLog ? fromLog : fromStore;
   await send({ type: "begin", revision, clusterId: formatId(clusterId ?? 0n) });
-  for (const keys of listKeys(usesLog ? undefined : store, reader)) await send({ type: "keys", keys });
+  for (const keys of listKeys(usesLog ? undefined : store, reader, revision))
+    await send({ type: "keys", keys });
   return {
     ...(expectedKeys !== undefined && { expectedKeys }),
     ...(laterWrites !== undefined && { laterWrites }),

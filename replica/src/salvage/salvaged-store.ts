@@ -38,6 +38,11 @@ export class SalvagedStore implements KvReader {
     this.#hasAllKeys = counts.live + (this.#trustsRebuilt ? counts.rebuilt : 0) === expected;
   }
 
+  /** The revision of a long delete of which the store has only a part. */
+  get openRevision(): number | undefined {
+    return this.#survey.counters?.history.open?.main;
+  }
+
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
     const value = this.#find(table, key);
     // The state machine asks only for events that must exist.

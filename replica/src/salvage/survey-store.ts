@@ -1,7 +1,7 @@
 import { ByteWriter } from "../mvcc/bytes.ts";
 import { decodeHistoryMeta, HISTORY_META_KEY, type HistoryMeta } from "../mvcc/meta.ts";
 import { decodeEvent, decodeRevKey, decodeState, encodeRevKey, writeState } from "../mvcc/records.ts";
-import type { Table } from "../storage/kv-backend.types.ts";
+import type { KvReader, Table } from "../storage/kv-backend.types.ts";
 import { verifiedValue } from "../storage/record-checksum.ts";
 import { tables as tableNames } from "../storage/store-backend.ts";
 import { appliedKey, decodeStoreMeta, type StoreMeta } from "../storage/store-meta.ts";
@@ -26,6 +26,8 @@ export interface Survey {
   /** Undefined if they are lost in both transactions. */
   readonly counters: Counters | undefined;
   readonly gaps: Readonly<Record<Table, Gaps>>;
+  /** The intact records of the table `meta`. */
+  readonly meta: Pick<KvReader, "get">;
   /** The newest revision in any page. It may be above that of the counters. */
   readonly newestRevision: number;
 }
@@ -124,7 +126,12 @@ class Surveyor {
         yield;
       }
     }
-    return { counters: this.#version.counters, gaps: this.#gaps, newestRevision: this.#newestRevision };
+    return {
+      counters: this.#version.counters,
+      gaps: this.#gaps,
+      meta: { get: (_, key) => this.#index.get("meta", key)?.value },
+      newestRevision: this.#newestRevision,
+    };
   }
 
   /** Returns false unless this is an intact record of the table. */

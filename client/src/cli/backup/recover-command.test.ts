@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
-import { planRecovery } from "./recover-command.ts";
+import { extentText, planRecovery } from "./recover-command.ts";
 
 vi.mock("node:fs/promises", { spy: true });
 
@@ -32,6 +32,12 @@ test("during a change of members a majority of the former voters is needed, too"
   expect(planRecovery([survivor("a", ["a"], ["a", "b"])]).chosen.memberId).toBe("a");
   const both = [survivor("a", ["a"], ["a", "b"]), survivor("b", ["a"], ["a", "b"])];
   expect(() => planRecovery(both)).toThrow("2 of 2 voters are here");
+});
+
+test("a plan does not promise entries that a snapshot has superseded", () => {
+  const disk = survivor("a", ["a", "b"]);
+  expect(extentText(disk)).toBe("everything up to index 10 of term 2");
+  expect(extentText({ ...disk, unfinishedIndex: 8 })).toMatch(/^everything up to revision 5\. .* entry 8/);
 });
 
 test("a user who may not read the folder of an interrupted recovery is not told that there is no data", async () => {

@@ -242,11 +242,17 @@ async function planText(
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
-    `Plan ${id}: create a new cluster from ${chosen.dataDir}, with everything up to index ${chosen.lastIndex} of term ${chosen.lastTerm}.`,
+    `Plan ${id}: create a new cluster from ${chosen.dataDir}, with ${extentText(chosen)}.`,
     `Whatever ${plural(lost.length, "member")} ${new Intl.ListFormat("en-GB").format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
     `If ${disk} can be brought back, do that instead. Otherwise make sure that ${neverStart} again, and run`,
     `  $ ${typedCommand("rstore recover", io.env)} ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${optionsText(flags)} --confirm ${id}`,
   ].join("\n");
+}
+
+export function extentText({ lastIndex, lastTerm, unfinishedIndex, revision }: SurvivorReport): string {
+  return unfinishedIndex === undefined
+    ? `everything up to index ${lastIndex} of term ${lastTerm}`
+    : `everything up to revision ${revision}. The disk has only a part of entry ${unfinishedIndex}, and no valid entry after it`;
 }
 
 /** The options of the command that confirms a plan: those that were given, and a placeholder for a missing destination. */
