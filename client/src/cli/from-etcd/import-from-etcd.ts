@@ -3,17 +3,16 @@ import { refuseSeveralClusters } from "../ask-replicas.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { ImportCluster } from "../copy/import-cluster.ts";
-import { numberText, ProgressBar } from "../copy/progress-bar.ts";
-import { printable } from "../encoding.ts";
+import { ProgressBar } from "../copy/progress-bar.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { LeaseCalls } from "../lease/lease-calls.ts";
-import { plural } from "../plural.ts";
 import { AdvisedError } from "./advised-error.ts";
 import { AnswerTooLargeError, CompactedError, EtcdClient, type EtcdOptions } from "./etcd-client.ts";
 import { EtcdRange } from "./etcd-range.ts";
 import { Follower } from "./follow.ts";
 import { followReporter } from "./follow-reporter.ts";
-import { KeyList, keysText } from "./key-list.ts";
+import * as texts from "./import-texts.ts";
+import { KeyList } from "./key-list.ts";
 import { LeaseCopies } from "./lease-copies.ts";
 import { type Counts, Mirror } from "./mirror.ts";
 import type { QueueOrder } from "./queue-order.ts";
@@ -34,14 +33,6 @@ export interface FromEtcdOptions extends Omit<EtcdOptions, "timeoutMs"> {
 const patienceMs = 60_000;
 /** A pass is repeated if etcd compacts its revision meanwhile. */
 const passesMax = 10;
-const stoppedAdvice =
-  "the import has stopped, and the keys that it has written stay in rstore. Fix the error below. Then, if no program writes to rstore yet, run the import again with --overwrite. It writes only what differs";
-const lostLeaseHint =
-  "a lease expired in rstore but not in etcd, and rstore deleted its keys. If this happens again, rstore writes too slowly for the TTL of the lease: look for flush.slow in the logs of the replicas";
-const largeMessageNote =
-  "etcd has sent too many changes in one message: comparing all keys again. If this repeats behind etcd's gRPC proxy, which does not split messages, import from the members directly";
-const corruptWarning =
-  'warning: etcd has the alarm CORRUPT: its members have different data, and the import copies and compares the data of the member that answers. Run "etcdctl endpoint hashkv --cluster", and import only from the members that have the hash of the majority';
 
 /** Copies the keys of an etcd to rstore, optionally follows its changes, and compares both sides. */
 export async function importFromEtcd(context: CommandContext, options: FromEtcdOptions): Promise<void> {
@@ -63,8 +54,7 @@ export async function importFromEtcd(context: CommandContext, options: FromEtcdO
           patienceMs,
           destination: options.destination,
           deleteExtra: options.deleteExtra,
-          onSilence: () =>
-            context.progress("waiting for rstore: is it down, without a leader, or behind a slow link?"),
+          onSilence: () => context.progress(texts.silenceNote),
         });
         await new EtcdImport({ context, options, range, leases, mirror, cluster }).run();
       },
@@ -91,8 +81,7 @@ async function checkSidesDiffer(
   const shared = Math.min(prefix.length, destination.length);
   const overlap = Buffer.compare(prefix.subarray(0, shared), destination.subarray(0, shared)) === 0;
   if (range.client.clusterId !== clusterId || !overlap) return;
-  const message = `--from-etcd: ${endpoints} is the store that the keys would be imported into: give the address of the etcd`;
-  throw new CliError(exitCodes.usage, message);
+  throw new CliError(exitCodes.usage, texts.sameStoreRefusal(endpoints));
 }
 
 interface ImportParts {
@@ -137,17 +126,10 @@ class EtcdImport {
     const { context, options, range, leases, cluster } = this.#parts;
     await this.#maybeWarnOfCorruption();
     const keys = await this.#atRevision((revision) => this.#check(revision));
-    if (keys === 0) {
-      const which =
-        options.prefix.length === 0 ? "" : ` that begin with "${printable(options.prefix, "utf8")}"`;
-      context.progress(`etcd has no keys${which}. Keys of its v2 API are separate, and can't be imported`);
-    }
+    if (keys === 0) context.progress(texts.noKeysNote(options.prefix));
     if (options.dryRun) {
       await this.#tellTooLarge();
-      await context.print(
-        { imported: 0, checked: keys },
-        () => `can import ${numberText(keys)} ${plural(keys, "key")}`,
-      );
+      await context.print({ imported: 0, checked: keys }, () => texts.dryRunResult(keys));
       return;
     }
     const ending = new AbortController();
@@ -172,7 +154,7 @@ class EtcdImport {
     const { context, range } = this.#parts;
     if (this.#hasWarnedOfCorruption || !(await range.client.hasCorruptAlarm())) return;
     this.#hasWarnedOfCorruption = true;
-    context.progress(corruptWarning);
+    context.progress(texts.corruptWarning);
   }
 
   /** All steps that may leave keys in rstore. Resolves to the revision of etcd that rstore has. */
@@ -182,20 +164,14 @@ class EtcdImport {
       const revision = await this.#transfer();
       await leases.renewAll();
       if (leases.takeLost()) {
-        const message =
-          "a lease expired in rstore but not in etcd, and its keys are missing: if no program writes to rstore yet, run the import again with --overwrite";
-        throw new AdvisedError(exitCodes.error, message);
+        throw new AdvisedError(exitCodes.error, texts.lostLeaseError);
       }
       await leases.revokeEnded();
       const ended = leases.countEnded(this.#comparedLeases);
-      if (ended > 0) {
-        context.progress(
-          `warning: ${numberText(ended)} ${plural(ended, "lease")} ended in etcd after revision ${revision}. The result counts the attached keys, but both stores delete them: programs must write them again`,
-        );
-      }
+      if (ended > 0) context.progress(texts.endedLeasesWarning(revision, ended));
       return revision;
     } catch (error) {
-      if (!(error instanceof AdvisedError)) context.progress(stoppedAdvice);
+      if (!(error instanceof AdvisedError)) context.progress(texts.stoppedAdvice);
       throw error;
     }
   }
@@ -216,21 +192,15 @@ class EtcdImport {
         return await pass(revision);
       } catch (error) {
         if (!(error instanceof CompactedError)) throw error;
-        const message = `etcd has compacted revision ${revision}`;
         if (revision === options.untilRevision) {
-          throw new AdvisedError(exitCodes.error, `${message}: give a newer --until-revision`, {
-            cause: error,
-          });
+          throw new AdvisedError(exitCodes.error, texts.untilCompactedError(revision), { cause: error });
         }
         if (count === passesMax) {
-          const advice =
-            "stop the programs that write to etcd or let it keep a longer history, and run the import again with the flags that it asks for";
-          throw new AdvisedError(exitCodes.error, `${message} before it was read: ${advice}`, {
-            cause: error,
-          });
+          throw new AdvisedError(exitCodes.error, texts.alwaysCompactedError(revision), { cause: error });
         }
+        const compacted = revision;
         revision = await this.#newest();
-        context.progress(`${message}: continuing with revision ${revision}`);
+        context.progress(texts.compactedNote(compacted, revision));
       }
     }
   }
@@ -240,17 +210,15 @@ class EtcdImport {
     const { options, mirror } = this.#parts;
     const { keys, tooLong, hasEmpty, extra, isUsed } = await mirror.check(revision);
     if (tooLong.count > 0) {
-      const message = `etcd has ${keysText(tooLong)}, longer than 1,024 bytes, the limit of rstore. Nothing was written: delete them, or select other keys with --prefix`;
-      throw new CliError(exitCodes.usage, message);
+      throw new CliError(exitCodes.usage, texts.tooLongRefusal(tooLong));
     }
     if (hasEmpty) {
-      const message = `etcd has the key "${printable(options.prefix, "utf8")}", which is empty without its prefix. Nothing was written: delete it, or give a --dest-prefix that is not empty`;
-      throw new CliError(exitCodes.usage, message);
+      throw new CliError(exitCodes.usage, texts.emptyKeyRefusal(options.prefix));
     }
     const conflicts = isUsed && !options.overwrite ? await mirror.conflicts(revision) : new KeyList();
     const refusals = [
-      ...(conflicts.count > 0 ? [conflictsRefusal(conflicts, options)] : []),
-      ...(extra.count > 0 && !options.deleteExtra ? [extraRefusal(extra, options)] : []),
+      ...(conflicts.count > 0 ? [texts.conflictsRefusal(conflicts, options)] : []),
+      ...(extra.count > 0 && !options.deleteExtra ? [texts.extraRefusal(extra, options)] : []),
     ];
     if (refusals.length > 0) throw new CliError(exitCodes.usage, refusals.join("\n"));
     return keys;
@@ -261,9 +229,7 @@ class EtcdImport {
     const { context, mirror } = this.#parts;
     const tooLarge = await this.#atRevision((revision) => mirror.tooLarge(revision));
     if (tooLarge.count === 0) return;
-    context.progress(
-      `etcd has ${keysText(tooLarge)}, too large for the default limit of rstore, 1.5 MiB: raise --request-max-bytes of the replicas before the import`,
-    );
+    context.progress(texts.tooLargeWarning(tooLarge));
   }
 
   /** Copies, follows and compares. Resolves to the revision of etcd that rstore has. */
@@ -290,14 +256,12 @@ class EtcdImport {
   async #copy(revision: bigint): Promise<bigint> {
     const { context, mirror } = this.#parts;
     const bar = new ProgressBar(context.io, "copying");
-    const { keys, written, deleted } = await mirror
+    const counts = await mirror
       .copy(revision, (done, total) => bar.show(done, total))
       .finally(() => bar.clear());
-    this.#total.written += written;
-    this.#total.deleted += deleted;
-    context.progress(
-      `copied revision ${revision} of etcd: ${numberText(keys)} ${plural(keys, "key")}, ${numberText(written)} of them written, ${numberText(deleted)} ${plural(deleted, "other")} deleted`,
-    );
+    this.#total.written += counts.written;
+    this.#total.deleted += counts.deleted;
+    context.progress(texts.copiedNote(revision, counts));
     return revision;
   }
 
@@ -305,9 +269,7 @@ class EtcdImport {
   async #follow(from: bigint): Promise<bigint | undefined> {
     const { context, range, leases, mirror } = this.#parts;
     const follower = new Follower(range, mirror.window(), from);
-    if (this.#until === undefined)
-      context.progress("following etcd. Stop the programs that write to it, then press Ctrl-C");
-    else context.progress(`following etcd until revision ${this.#until}`);
+    context.progress(texts.followingNote(this.#until));
     const report = followReporter(follower, (text) => context.progress(text));
     let isLost = false;
     const isOver = (): boolean => {
@@ -319,11 +281,11 @@ class EtcdImport {
       await follower.run(() => this.#until, isOver);
       if (this.#failure !== undefined) throw this.#failure;
       if (!isLost) return this.#until;
-      context.progress("a lease expired in rstore but not in etcd: comparing all keys again");
+      context.progress(texts.lostLeaseNote);
     } catch (error) {
-      if (error instanceof AnswerTooLargeError) context.progress(largeMessageNote);
+      if (error instanceof AnswerTooLargeError) context.progress(texts.largeMessageNote);
       else if (error instanceof CompactedError) {
-        context.progress(`etcd has compacted revision ${follower.received + 1n}: comparing all keys again`);
+        context.progress(texts.changesCompactedNote(follower.received + 1n));
       } else throw error;
     } finally {
       this.#total.followed += follower.changes;
@@ -338,7 +300,7 @@ class EtcdImport {
     const release = takeSignals(
       (signal) => {
         release();
-        context.progress(`${signal}: copying the last changes, then comparing both sides`);
+        context.progress(texts.signalNote(signal));
         range.revision().then(
           (revision) => {
             // Changes after --until-revision are unwanted, such as a deletion by mistake.
@@ -368,20 +330,13 @@ class EtcdImport {
     this.#total.keys = keys;
     this.#comparedLeases = leaseIds;
     if (different.count > 0) {
-      if (hadLost || leases.takeLost()) context.progress(lostLeaseHint);
-      const message = `etcd at revision ${revision} and rstore differ in ${keysText(different)}: if no program writes to rstore yet, run the import again with --overwrite`;
-      throw new AdvisedError(exitCodes.error, message);
+      if (hadLost || leases.takeLost()) context.progress(texts.lostLeaseHint);
+      throw new AdvisedError(exitCodes.error, texts.differenceError(revision, different));
     }
     if (this.#isSignalled) await this.#checkProgramsStopped(revision);
     await this.#reorder(queues);
-    if (expired.count > 0) {
-      context.progress(`left out ${keysText(expired)}: the attached lease has expired in etcd`);
-    }
-    if (kept.count > 0) {
-      context.progress(
-        `${missingText(kept, options)}, nor the attached lease: written to rstore by other programs, or ended in etcd after it was copied. Such a key stays until its lease expires in rstore; if no program writes to rstore yet, an import with --delete-extra deletes it`,
-      );
-    }
+    if (expired.count > 0) context.progress(texts.expiredNote(expired));
+    if (kept.count > 0) context.progress(texts.keptNote(kept, options));
     return revision;
   }
 
@@ -394,61 +349,19 @@ class EtcdImport {
   async #checkProgramsStopped(revision: bigint): Promise<void> {
     const changed = await this.#parts.mirror.changedAfter(revision);
     if (changed.count === 0) return;
-    const message = `a program still writes to etcd: rstore lacks the changes of ${keysText(changed)} after revision ${revision}. Stop the program, and run the import again with --overwrite before any program writes to rstore`;
-    throw new AdvisedError(exitCodes.error, message);
+    throw new AdvisedError(exitCodes.error, texts.stillWritingError(revision, changed));
   }
 
   async #tellEnd(revision: bigint): Promise<void> {
     const { context, options, leases } = this.#parts;
-    const leaseMs = leases.ttlLeastMs;
-    const { keys } = this.#total;
-    const switchAdvice = `start the programs with ${addressText(context.endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`;
+    const outcome = {
+      revision,
+      keys: this.#total.keys,
+      isSignalled: this.#isSignalled,
+      leaseMs: leases.ttlLeastMs,
+    };
     await context.print({ revision, ...this.#total }, () =>
-      [
-        `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
-        this.#isSignalled
-          ? `Next: ${switchAdvice}`
-          : `Next: ${followAdvice(options)} Otherwise ${switchAdvice}`,
-        ...(leaseMs === undefined
-          ? []
-          : [
-              `Leases were copied. The first expires in ${leaseMs / 1_000} s unless a program renews it in rstore.`,
-            ]),
-      ].join("\n"),
+      texts.result(outcome, options, context.endpoints),
     );
   }
-}
-
-function isRenaming({ prefix, destination }: FromEtcdOptions): boolean {
-  return Buffer.compare(prefix, destination) !== 0;
-}
-
-/** Advice after an import that no signal has ended. Such an import does not check whether programs still write to etcd. */
-function followAdvice({ untilRevision }: FromEtcdOptions): string {
-  const flag = untilRevision === undefined ? "--follow" : "--follow instead of --until-revision";
-  return `if programs have written to etcd after this revision, or still do, run the import again with ${flag}, and add the flags that it asks for.`;
-}
-
-function conflictsRefusal(keys: KeyList, options: FromEtcdOptions): string {
-  return `etcd and rstore differ in ${keysText(keys)}. Nothing was written, because rstore may have the newer data. If programs write to rstore already, ${selectionText(options)} that they don't use. If none does, as after an interrupted import, add --overwrite for this run`;
-}
-
-function extraRefusal(keys: KeyList, options: FromEtcdOptions): string {
-  return `${missingText(keys, options)}, which rstore has: deleted in etcd after an earlier import, or written by other programs. Nothing was written. Other programs keep their keys if you ${selectionText(options)} that they don't use; --delete-extra deletes what etcd does not have`;
-}
-
-function selectionText(options: FromEtcdOptions): string {
-  return isRenaming(options) ? "give a --dest-prefix" : "import only a --prefix";
-}
-
-/** The keys have their names in rstore. If the import renames keys, etcd may have unrelated keys of these names. */
-function missingText(keys: KeyList, options: FromEtcdOptions): string {
-  return `etcd does not have ${isRenaming(options) ? "the source of " : ""}${keysText(keys)}`;
-}
-
-/** A loopback address, such as that in a pod, leads to rstore only on this machine. */
-function addressText(endpoints: readonly string[]): string {
-  const isLoopback = (url: string): boolean =>
-    /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
-  return endpoints.some(isLoopback) ? "the address of rstore" : endpoints.join(",");
 }
