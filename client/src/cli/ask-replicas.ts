@@ -166,11 +166,26 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
       .map(({ clientUrl }) => context.memberUrl(clientUrl))
       .filter((url) => url !== "");
     if (urls.length === 0) return context.endpoints;
+    warnOfSharedUrls(context, list);
     // A member and the one that replaces it on the same host share a URL until the change ends.
     return [...new Set(urls), ...(await foreignEndpoints(context, list, urls))];
   } catch (error) {
     if (error instanceof RstoreError) return context.endpoints;
     throw error;
+  }
+}
+
+/** Members may all advertise a load balancer, or have copies of one file of settings. */
+function warnOfSharedUrls(context: CommandContext, { members }: MemberList): void {
+  const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl));
+  for (const url of new Set(urls)) {
+    const sharing = members.filter((_, at) => urls[at] === url);
+    // Members with one peer URL are the old and the new disk of one replica.
+    if (url === "" || new Set(sharing.map(({ peerUrl }) => peerUrl)).size === 1) continue;
+    const names = sharing.map(({ name, id }) => name || idText(id)).join(", ");
+    context.progress(
+      `warning: members ${names} have the same client URL, ${url}, so only one of them is asked. Give each its own --client-advertise: see docs/guide/standalone.md#a-new-address-for-clients`,
+    );
   }
 }
 

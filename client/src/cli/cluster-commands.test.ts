@@ -184,3 +184,46 @@ test("health --members names a missing connection between members that have othe
   const run = await runCli(["--endpoints", fakes[0]!.url, "--timeout", "3s", "health", "--members"]);
   expect(run.stdout).toContain("quota; has no connection to member r2,");
 });
+
+describe("if members share a client URL", () => {
+  /** Only the first member answers at the URL. */
+  async function sharedUrl(hosts: readonly string[], disconnectedVoters: bigint[] = []): Promise<string> {
+    const fake = await replica();
+    const header = { ...fake.header(), memberId: 1n };
+    const members = hosts.map((name, at) => ({
+      id: BigInt(at + 1),
+      name,
+      peerUrl: `http://${name}:4101`,
+      clientUrl: fake.url,
+    }));
+    fake.hooks.cluster = { listMembers: () => ({ header, members }) };
+    fake.hooks.maintenance = {
+      status: () => ({ header, role: Role.LEADER, disconnectedVoters }),
+      hash: () => ({ header }),
+    };
+    return fake.url;
+  }
+
+  test.each(["status", "hash", "health --members"])("%s warns that it asks only one", async (command) => {
+    const url = await sharedUrl(["a", "b"]);
+    const run = await runCli(["--endpoints", url, ...command.split(" ")]);
+    expect(run).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`a, b have the same client URL, ${url}`),
+    });
+  });
+
+  test("there is no warning for a member and its replacement on the same host", async () => {
+    const run = await runCli(["--endpoints", await sharedUrl(["a", "a"]), "status"]);
+    expect(run).toMatchObject({ code: 0, stderr: "" });
+  });
+
+  test("health --members fails for a voter that is down", async () => {
+    const url = await sharedUrl(["a", "b"], [2n]);
+    const run = await runCli(["--endpoints", url, "--timeout", "3s", "health", "--members"]);
+    expect(run).toMatchObject({
+      code: 6,
+      stdout: expect.stringContaining("no connection to voter 0000000000000002"),
+    });
+  });
+});

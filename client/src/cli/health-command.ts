@@ -94,22 +94,28 @@ const linkPollMs = 200;
  */
 async function withMissingLinks(context: CommandContext, asked: readonly Health[]): Promise<Health[]> {
   const deadlineMs = performance.now() + context.options.timeout;
-  const others = asked.filter(({ error }) => error === undefined).flatMap(({ status }) => status ?? []);
   return Promise.all(
     asked.map(async (one) => {
       if (one.status === undefined || one.error !== undefined) return one;
-      const missingAt = (status: ReplicaStatus | undefined) =>
-        others.filter(({ header }) => status?.disconnectedVoters.includes(header.memberId));
-      let missing = missingAt(one.status);
-      while (missing.length > 0 && performance.now() < deadlineMs) {
+      let problems = linkProblems(one.status, asked);
+      while (problems.length > 0 && performance.now() < deadlineMs) {
         await sleep(linkPollMs);
-        missing = missingAt((await statusForCheck(context, one.endpoint)) ?? one.status);
+        problems = linkProblems((await statusForCheck(context, one.endpoint)) ?? one.status, asked);
       }
-      const problems = missing.map(
-        ({ name, header }) =>
-          `has no connection to member ${name || idText(header.memberId)}, so an election may fail: check firewalls, DNS and certificates for its peer port`,
-      );
       return { ...one, status: { ...one.status, problems: [...one.status.problems, ...problems] } };
     }),
   );
+}
+
+function linkProblems({ disconnectedVoters }: ReplicaStatus, asked: readonly Health[]): string[] {
+  const serving = asked.filter(({ error }) => error === undefined).flatMap(({ status }) => status ?? []);
+  return disconnectedVoters.flatMap((id) => {
+    const voter = serving.find(({ header }) => header.memberId === id);
+    if (voter !== undefined) {
+      return `has no connection to member ${voter.name || idText(id)}, so an election may fail: check firewalls, DNS and certificates for its peer port`;
+    }
+    // A voter that is down fails its own check, unless another member answers at its client URL.
+    if (serving.length < asked.length) return [];
+    return `has no connection to voter ${idText(id)}, which has not answered this command either: find it in "rstore member list", and start it or finish its replacement`;
+  });
 }
