@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ClusterService, MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
@@ -223,4 +224,38 @@ test("during a reset the replica answers every request, and refuses those that n
   await reset;
   await replica.stop();
   expect(Object.fromEntries(answers)).toEqual(expected);
+});
+
+test("a member of several warns after a restart with another client URL", async () => {
+  const [any, peerListen] = ["127.0.0.1:0", `127.0.0.1:${await freePort()}`];
+  const settings = { dataDir: path, clientListen: any, peerListen, metricsListen: any, reserveBytes: 0 };
+  const warnings: unknown[] = [];
+  const log = new ReplicaEvents({
+    level: "warn",
+    write: (_, fields) => {
+      if (fields.msgId === "replica.url.unlisted") warnings.push(fields);
+    },
+  });
+  const start = (clientAdvertise: string) =>
+    startReplica(loadConfig({ ...settings, clientAdvertise }, {}), log, () => {});
+  const [listedUrl, url] = ["http://a.example:4001", "http://a.example:2379"];
+  const first = await start(listedUrl);
+  const call = peerPortCalls(dialPeers(undefined, systemClock, log), systemClock);
+  const [peerUrl, { method }] = [`http://${peerListen}`, MembershipService];
+  const { memberId } = await call(peerUrl, method.getIdentity, {}, 60_000);
+  await call(peerUrl, method.bootstrap, { clusterId: 77n, memberId }, 60_000);
+  const members = [
+    { id: memberId, kind: MemberKind.VOTER },
+    { id: 2n, kind: MemberKind.LEARNER, name: "b", peerUrl: `http://${any}`, clientUrl: `http://${any}` },
+  ];
+  // A new leader also changes the configuration, which can outdate the index.
+  await vi.waitFor(async () => {
+    const list = await call(peerUrl, ClusterService.method.listMembers, {}, 20_000);
+    const change = { expectedConfigurationIndex: list.configurationIndex, members };
+    await call(peerUrl, method.changeMembership, change, 20_000);
+  }, 20_000);
+  await first.stop();
+  const second = await start(url);
+  onTestFinished(() => second.stop());
+  await expect.poll(() => warnings, { timeout: 20_000 }).toMatchObject([{ url, listedUrl }]);
 });

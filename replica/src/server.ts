@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { assembleReplica } from "./assemble-replica.ts";
+import { ClientUrlCheck } from "./client-url-check.ts";
 import type { Console } from "./console/console.ts";
 import { diagnose } from "./diagnose.ts";
 import type { FatalError } from "./errors.ts";
@@ -146,7 +147,7 @@ export async function startReplica(
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);
   const problems = new ProblemWatch({ problems: () => replica.problems(), clock, log });
-  const tasks = [problems, joiner, leaderWithRoom];
+  const tasks = [problems, joiner, leaderWithRoom, new ClientUrlCheck({ api: replica, clock, log })];
   for (const task of tasks) task.start();
   const stopDiskChecks = checkDiskWithoutMember(lifecycle, disk);
   reportHidden(config, log);

@@ -59,6 +59,19 @@ export const processMessages = defineMessages({
       "The name stands for loopback here. Debian and Ubuntu write such a line for the host's name into /etc/hosts.",
     action: "Change the setting or /etc/hosts, unless all callers of this port run on this machine.",
   },
+  "replica.url.unlisted": {
+    level: "warn",
+    text: "--client-advertise is {url}, but the list of members sends clients to {listedUrl}. Unless that is intended, run: {command}",
+    fields: {
+      url: "the value of the setting",
+      listedUrl: "the client URL of this member in the list",
+      command: "the command that records the new URL",
+    },
+    meaning:
+      "A restart with another host or port for clients does not change the list of members. Programs that use the list, such as Patroni and `rstore health --members`, call the listed URL.",
+    action:
+      "[Record the new URL](../guide/standalone.md#a-new-address-for-clients). If the listed URL is right, such as that of a proxy for this member, set `--client-advertise` to it.",
+  },
   "replica.origin.wildcard": {
     level: "warn",
     text: "the allowed origin {origin} matches no page, because * is not a wildcard within an origin: list each origin in full",
