@@ -32,6 +32,17 @@ test("the responses that are being read share a limit, and one that has ended le
   expect(await subjectOf(half)).toBeUndefined();
 });
 
+const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
+
+function callsOf(leases: LeaseReads): LeaseCalls {
+  const api = {
+    answerState: () => ({ clusterId: 1n, memberId: 1n, term: 1n, revision: 1n }),
+    read: (_: unknown, now: (state: Partial<StateReads>) => unknown) =>
+      now({ leases, whenRoom: (_, read) => read(), ...queues }),
+  };
+  return new LeaseCalls({ api } as unknown as EtcdParts, new Answers(100_000_000));
+}
+
 test("a long list of leases or of their keys is read in several turns", async () => {
   const items = Array.from({ length: 10_000 }, (_, at) => at + 1);
   let hasTurned = true;
@@ -48,16 +59,28 @@ test("a long list of leases or of their keys is read in several turns", async ()
     keys: (_, after, limit) => readAfter(Number(Buffer.from(after)), limit).map((at) => Buffer.from(`${at}`)),
     list: (after, limit) => readAfter(Number(after), limit).map(BigInt),
   };
-  const api = {
-    answerState: () => ({ clusterId: 1n, memberId: 1n, term: 1n, revision: 1n }),
-    read: (_: unknown, now: (state: Partial<StateReads>) => unknown) =>
-      now({ leases, whenRoom: (_, read) => read(), ...queues }),
-  };
-  const calls = new LeaseCalls({ api } as unknown as EtcdParts, new Answers(100_000_000));
+  const calls = callsOf(leases);
   expect((await calls.leases(call)).leases).toHaveLength(items.length);
   hasTurned = true;
-  const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
   expect((await calls.timeToLive(request, call)).keys).toHaveLength(items.length);
+});
+
+test.each([
+  { change: "a delete of a range", left: [1, 5000], TTL: 5n },
+  { change: "a revoke", left: [], TTL: -1n },
+])("the keys of a lease show all of $change between two turns", async ({ left, TTL }) => {
+  let items = Array.from({ length: 5000 }, (_, at) => at + 1);
+  const response = await callsOf({
+    get: () => (items.length > 0 ? { ttlMs: 9000, remainingMs: 5000 } : undefined),
+    keys(_, after, limit) {
+      const page = items.filter((at) => at > Number(Buffer.from(after))).slice(0, limit);
+      items = left;
+      return page.map((at) => Buffer.from(`${at}`));
+    },
+    list: () => [],
+  }).timeToLive(request, call);
+  expect(response.keys.map(Number)).toEqual(left);
+  expect(response.TTL).toBe(TTL);
 });
 
 test("a page needs a place later than a list, and leaves it while it counts the other keys", async () => {

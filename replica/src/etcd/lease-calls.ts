@@ -111,16 +111,16 @@ export class LeaseCalls {
   ): Promise<LeaseTimeToLiveResponse> {
     const lease = leaseFromWire(ID);
     return this.#read(call, async (state, answer) => {
+      const keys = withKeys ? await readKeys(state, answer, lease) : [];
       const held = state.leases.get(lease);
       const header = this.#header();
-      const page = (after: Uint8Array) => state.leases.keys(lease, after, PAGE_MAX);
       return {
         $typeName: "etcdserverpb.LeaseTimeToLiveResponse",
         header,
         ID,
         TTL: held === undefined ? -1n : BigInt(Math.floor(held.remainingMs / 1000)),
         grantedTTL: held === undefined ? 0n : secondsFrom(held.ttlMs),
-        keys: withKeys ? await readPages(answer, page, NO_KEY, (key) => key.length) : [],
+        keys,
       };
     });
   }
@@ -128,8 +128,7 @@ export class LeaseCalls {
   leases(call: CallOptions): Promise<LeaseLeasesResponse> {
     return this.#read(call, async (state, answer) => {
       const header = this.#header();
-      const page = (after: bigint) => state.leases.list(after, PAGE_MAX);
-      const leases = await readPages(answer, page, 0n, () => 0);
+      const leases = await readIds(state, answer);
       return {
         $typeName: "etcdserverpb.LeaseLeasesResponse",
         header,
@@ -156,23 +155,45 @@ export class LeaseCalls {
 
 const NO_KEY = new Uint8Array(0);
 
-/** Reads all items of a list, each page in its own turn. A page starts after the last item of the previous one. */
-async function readPages<Item>(
-  answer: Answer,
-  read: (after: Item) => readonly Item[],
-  first: Item,
-  bytesOf: (item: Item) => number,
-): Promise<Item[]> {
-  const items: Item[] = [];
-  for (let page = read(first); page.length > 0; page = read(page.at(-1)!)) {
-    for (const item of page) {
-      answer.take(bytesOf(item));
-      items.push(item);
+/** Reads the ids of all leases, each page in its own turn. */
+async function readIds(state: StateReads, answer: Answer): Promise<bigint[]> {
+  const ids: bigint[] = [];
+  for (;;) {
+    const page = state.leases.list(ids.at(-1) ?? 0n, PAGE_MAX);
+    for (const id of page) {
+      answer.take(0);
+      ids.push(id);
     }
-    if (page.length < PAGE_MAX) break;
+    if (page.length < PAGE_MAX) return ids;
     await answer.turn();
   }
-  return items;
+}
+
+/**
+ * Reads the keys of a lease, each page in its own turn. Pages overlap by one key. A revoke or a delete of a range that
+ * affects both pages removes that key, and the list then begins again. It does not after other changes, because the list of
+ * a busy lease would never end.
+ */
+async function readKeys(state: StateReads, answer: Answer, lease: bigint): Promise<Uint8Array[]> {
+  const keys: Uint8Array[] = [];
+  for (let overlap: Uint8Array | undefined; ; await answer.turn()) {
+    const page = state.leases.keys(lease, keys.at(-1) ?? NO_KEY, PAGE_MAX);
+    if (overlap !== undefined && !hasKey(page, overlap)) {
+      for (const key of keys.splice(0)) answer.release(key.length);
+      overlap = undefined;
+      continue;
+    }
+    overlap = page[PAGE_MAX - 1];
+    for (const key of page.slice(0, PAGE_MAX - 1)) {
+      answer.take(key.length);
+      keys.push(key);
+    }
+    if (overlap === undefined) return keys;
+  }
+}
+
+function hasKey(keys: readonly Uint8Array[], wanted: Uint8Array): boolean {
+  return keys.some((key) => Buffer.compare(key, wanted) === 0);
 }
 
 /** At least 1, because clients interpret 0 as a lease that has ended. */

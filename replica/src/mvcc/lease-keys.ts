@@ -1,4 +1,5 @@
-import { ByteReader, ByteWriter, bytesFromText } from "./bytes.ts";
+import { ByteReader, ByteWriter, bytesFromText, compareBytes } from "./bytes.ts";
+import type { DetachedKeys } from "./detached-keys.ts";
 import type { Overlay } from "./overlay.ts";
 
 /** Records in table `meta`: prefix, the lease's id (8 bytes, big-endian) and an attached key → empty. */
@@ -21,12 +22,14 @@ export interface KeyIntervals {
 /** The keys that are attached to each lease. */
 export class LeaseKeys {
   readonly #overlay: Overlay;
+  readonly #detached: DetachedKeys;
   readonly #writer = new ByteWriter();
   /** A cache of the successful checks of `areWithin`, by lease. `moved` removes the entries that a new key makes wrong. */
   readonly #within = new Map<bigint, Set<KeyIntervals>>();
   #rememberedChecks = 0;
 
-  constructor(overlay: Overlay) {
+  constructor(overlay: Overlay, detached: DetachedKeys) {
+    this.#detached = detached;
     this.#overlay = overlay;
   }
 
@@ -79,8 +82,15 @@ export class LeaseKeys {
     return undefined;
   }
 
-  /** At most `limit` keys after `after`, ascending. */
+  /** At most `limit` keys after `after`, ascending. Like other reads, it does not see an unfinished long delete. */
   first(lease: bigint, limit: number, after: Uint8Array = NOTHING): Uint8Array[] {
+    const remaining = this.remaining(lease, limit, after);
+    const detached = this.#detached.first(lease, limit, after);
+    return detached.length === 0 ? remaining : [...detached, ...remaining].sort(compareBytes).slice(0, limit);
+  }
+
+  /** Like `first`, but without the keys that an unfinished long delete has removed. */
+  remaining(lease: bigint, limit: number, after: Uint8Array = NOTHING): Uint8Array[] {
     const keys: Uint8Array[] = [];
     const range = {
       start: this.#record(lease, after.length === 0 ? after : Buffer.concat([after, Buffer.of(0)])),

@@ -14,6 +14,7 @@ import type { CompactionBudget } from "./compaction.ts";
 import { CompactionProgress } from "./compaction-progress.ts";
 import { CrossCheck } from "./cross-check.ts";
 import { firstKeys, type LiveKey, previousValues } from "./deleted-keys.ts";
+import { DetachedKeys } from "./detached-keys.ts";
 import type { EventVisitor } from "./event-run.ts";
 import { RollingHash, xxh32 } from "./hash.ts";
 import { chainAfter, DELETED, KeyState, type Life, type Revision } from "./history.ts";
@@ -61,6 +62,7 @@ export class Store {
   #open: Revision | undefined;
   /** Whether the open revision takes several turns. Reads then don't see its changes. */
   #isOpenHidden: boolean;
+  readonly #detached = new DetachedKeys((sub) => this.#records.event(this.#open!.main, sub).key);
 
   /** Whether a change that was adopted has replaced an earlier one. */
   #hasReplaced = false;
@@ -79,7 +81,7 @@ export class Store {
     this.#compaction = new CompactionProgress(meta);
     this.#open = meta.open;
     this.#isOpenHidden = meta.open !== undefined;
-    this.leaseKeys = new LeaseKeys(this.overlay);
+    this.leaseKeys = new LeaseKeys(this.overlay, this.#detached);
     this.crossCheck = new CrossCheck(this.#records, () => ({
       revision: this.#open?.main ?? this.#revision,
       compacted: this.#compaction.through,
@@ -148,6 +150,7 @@ export class Store {
     assert(this.#open !== undefined, "only an open revision is closed");
     if (this.#open.sub > 0) this.#revision = this.#open.main;
     this.#open = undefined;
+    this.#detached.clear();
     return this.revision;
   }
 
@@ -231,7 +234,10 @@ export class Store {
    */
   deleteFirst(range: KeyRange, maxKeys: number, isLate?: StepTimer): Uint8Array[] {
     const victims = firstKeys(this.live(range), maxKeys, isLate);
-    for (const victim of victims) this.#bury(victim);
+    for (const victim of victims) {
+      if (victim.state.lease !== 0n) this.#detached.add(victim.state.lease, this.#open!.sub);
+      this.#bury(victim);
+    }
     return victims.map(({ key }) => key);
   }
 

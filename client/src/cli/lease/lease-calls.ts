@@ -1,6 +1,7 @@
 import type { ResponseHeader } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
 import { revokeAdvice } from "../../retry.ts";
+import { SameCluster } from "../../same-cluster.ts";
 import type { CommandContext } from "../context.ts";
 import { DirectCalls } from "../direct-calls.ts";
 
@@ -61,20 +62,30 @@ export class LeaseCalls {
     return this.#calls.call(LeaseService.method.revoke, { lease: id }, options);
   }
 
+  /** Pages overlap by one key. A delete of a range between two pages removes that key, and the list then begins again. */
   async get(id: bigint, withKeys: boolean): Promise<LeaseState> {
     const keys: Uint8Array[] = [];
+    const cluster = new SameCluster("read");
     for (;;) {
+      const overlap = keys.length > 1 ? keys.pop() : undefined;
       const request = { lease: id, keys: withKeys, afterKey: keys.at(-1) ?? new Uint8Array(0) };
       const answer = await this.#calls.call(LeaseService.method.getLease, request);
       this.#checkHeader?.(answer.header);
+      cluster.expect(answer.header?.clusterId ?? 0n);
+      if (overlap !== undefined && !answer.keys.some((key) => Buffer.compare(key, overlap) === 0)) {
+        keys.length = 0;
+        continue;
+      }
       for (const key of answer.keys) keys.push(key);
       if (!answer.more) return { ttlMs: answer.ttlMs, remainingMs: answer.remainingMs, keys };
     }
   }
 
   async *list(): AsyncGenerator<readonly bigint[]> {
+    const cluster = new SameCluster("read");
     for (let after = 0n; ; ) {
-      const { leases, more } = await this.#calls.call(LeaseService.method.listLeases, { after });
+      const { leases, more, header } = await this.#calls.call(LeaseService.method.listLeases, { after });
+      cluster.expect(header?.clusterId ?? 0n);
       yield leases;
       const last = leases.at(-1);
       if (!more || last === undefined) return;
