@@ -133,3 +133,8 @@ it.each([
   const error = new Error(`can't write a.tgz: ${cause.message}`, { cause });
   expect(messageFrom(error)).toBe("can't write a.tgz: EDQUOT: disk quota exceeded, write");
 });
+
+it("the advice for a server without HTTP/2 names a proxy, and not a new cluster", () => {
+  const message = "can't connect to https://a: the server does not use HTTP/2; is it an rstore client port?";
+  expect(adviceFrom(new RstoreError("unavailable", message))).toMatch(/proxy.*HTTP\/2/);
+});

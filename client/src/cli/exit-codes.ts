@@ -92,6 +92,9 @@ function noReplicaAdvice(error: RstoreError): string {
   if (/can't connect.*(ECONNRESET|EPIPE|disconnected before secure TLS)/.test(error.message)) {
     return "the connection is closed at once: the replica may be at its --connections-max, which its log shows, or a proxy there reaches no replica.";
   }
+  if (error.message.includes("does not use HTTP/2")) {
+    return "use the client port of a replica, 4001 by default. If a proxy is at that address, let it accept HTTP/2.";
+  }
   const ifFar = isSilence(error) ? " If it is far away, raise --timeout." : "";
   return `is a replica running there? Name another with --endpoints, or start a cluster with \`rstore local up\`.${ifFar}`;
 }
