@@ -15,6 +15,7 @@ import { Lane } from "./lane.ts";
 import { Leases } from "./leases.ts";
 import { Outages } from "./outage.ts";
 import { PendingOperation } from "./pending-operation.ts";
+import { type ClusterOptions, inCluster } from "./same-cluster.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
 import type { Connect, Send, TransportTraits } from "./transport.ts";
@@ -108,12 +109,12 @@ export class Calls {
     lane: LaneName,
     kind: Case,
     operation: Operation,
-    options: CallOptions & BackgroundOptions,
+    options: CallOptions & BackgroundOptions & ClusterOptions,
   ): Promise<{ readonly value: ResultOf<Case>; readonly header: AnswerHeader }> {
     const timeoutMs = checkedTimeoutMs(options, this.limits.timeoutMs);
-    const { signal, requestId } = options;
+    const { signal, requestId, [inCluster]: cluster } = options;
     const span = this.#tracingOf(options)?.call(kind);
-    const pending = new PendingOperation(operation, { timeoutMs, requestId, span });
+    const pending = new PendingOperation(operation, { timeoutMs, requestId, span, cluster });
     const { result, header } = await this.#add(this.#lanes[lane], pending, signal);
     if (result.case === kind) return { value: result.value as ResultOf<Case>, header };
     throw new RstoreError("internal", `the replica answered with a result of another type (${result.case})`, {
@@ -134,6 +135,11 @@ export class Calls {
     const response = await callUnary(this.endpoints, method, request, unary);
     this.heard();
     return response;
+  }
+
+  /** Takes the cluster of a response with keys, so that the next write does not use a session of an earlier cluster. */
+  observeCluster(clusterId: bigint): void {
+    if (clusterId !== 0n) this.#sessions?.observe(clusterId);
   }
 
   pickRead(options: ReadOptions): (nowMs: number) => Endpoint {
@@ -176,7 +182,7 @@ export class Calls {
       slowRequests: this.#slowRequests,
       pick,
       onAnswer: ({ clusterId }) => {
-        if (clusterId !== 0n) this.#sessions?.observe(clusterId);
+        this.observeCluster(clusterId);
         this.heard();
       },
       tracing: this.#tracing,

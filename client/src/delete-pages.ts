@@ -4,6 +4,7 @@ import { RstoreError } from "./errors.ts";
 import { ownBytes } from "./key-scope.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
+import { inCluster, SameCluster } from "./same-cluster.ts";
 import type { BytesLike, DeletePagesOptions, DeleteResult, KeyTarget, KeyValue } from "./types.ts";
 
 /** Half of the replicas' limit, so that other clients may add as many keys between the read and the delete. */
@@ -25,15 +26,22 @@ export async function* deletePages(
     ...call
   } = options;
   let { first, end } = rangeOf(options);
+  const cluster = new SameCluster("delete");
+  const write = { ...call, previous, [inCluster]: cluster };
   for (let pageKeys = pageFirstKeys; ; ) {
     const page = { key: first, rangeEnd: end, limit: pageKeys, keysOnly: !previous };
-    const { keyValues, more } = await client.range({ ...call, ...page });
+    const { keyValues, more, header } = await client.range({ ...call, ...page });
+    cluster.expect(header.clusterId);
     const taken = keyValues.slice(0, countWithin(keyValues, previousMaxBytes));
     const [from, last] = [taken[0], taken.at(-1)];
     if (from === undefined || last === undefined) return;
     const next = keyAfter(last.key);
     try {
-      yield await client.delete(from.key, { ...call, rangeEnd: next, previous });
+      const step = await client.delete(from.key, { ...write, rangeEnd: next });
+      const { clusterId } = step.header;
+      yield step;
+      // Without a session, another cluster may have applied the step.
+      cluster.expect(clusterId);
       first = next;
       if (!more && taken.length === keyValues.length) return;
     } catch (error) {

@@ -152,6 +152,7 @@ export class Keyspace {
       pick: this.#calls.pickRead(options),
       header: ({ header }) => header,
     });
+    this.#calls.observeCluster(response.header?.clusterId ?? 0n);
     checkRange(request, response.keyValues);
     return rangeResult(response, this.#cut);
   }

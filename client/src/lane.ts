@@ -151,6 +151,7 @@ export class Lane {
       }
       const opening = endpoints.open(pick(performance.now()), this.#attemptTimeoutMs(taken));
       const opened = opening instanceof Promise ? await opening : opening;
+      if (this.#options.write) this.#numberWrites(taken);
       // Calls may have been canceled while the connection was opened.
       const batch = taken.filter(({ settled }) => !settled);
       if (batch.length > 0) await this.#exchange(batch, opened, requestId);
@@ -170,7 +171,6 @@ export class Lane {
   ): Promise<void> {
     const { endpoints, slowRequests, write } = this.#options;
     const body = create(BatchRequestSchema);
-    if (write) this.#numberWrites(batch);
     for (const pending of batch) {
       pending.sent = true;
       body.operations.push(pending.operation);
@@ -213,8 +213,14 @@ export class Lane {
     const nowMs = performance.now();
     const session = this.#options.sessions?.current(nowMs);
     for (const pending of batch) {
+      if (pending.settled) continue;
       // A write that may have been applied without a number is never sent again, so it does not reach this line.
-      if (session !== undefined) pending.write ??= session.begin();
+      if (session !== undefined && pending.write === undefined) {
+        // Only the cluster of the session can apply the write.
+        const error = pending.cluster?.errorFor(session.clusterId);
+        if (error === undefined) pending.write = session.begin();
+        else pending.reject(error);
+      }
       // Without a session, this removes the number that an earlier attempt has released.
       setRequestId(pending.operation, pending.write?.requestId(nowMs));
     }

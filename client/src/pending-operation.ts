@@ -2,6 +2,7 @@ import type { Operation, OperationResult } from "@rstore/proto/rstore/v1/kv";
 import type { AttemptError } from "./attempt-error.ts";
 import type { RstoreError } from "./errors.ts";
 import { operationMaxBytes } from "./operations.ts";
+import type { SameCluster } from "./same-cluster.ts";
 import type { CallSpan } from "./tracing/types.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { SessionWrite } from "./write-sessions.ts";
@@ -15,6 +16,7 @@ interface PendingOptions {
   readonly timeoutMs: number;
   readonly requestId: string | undefined;
   readonly span: CallSpan | undefined;
+  readonly cluster: SameCluster | undefined;
 }
 
 /** A call that waits in a lane or is in progress. */
@@ -42,15 +44,18 @@ export class PendingOperation {
   alone: boolean;
   readonly requestId: string | undefined;
   readonly span: CallSpan | undefined;
+  /** Set for a write that depends on earlier reads. */
+  readonly cluster: SameCluster | undefined;
   #resolve!: (answer: OperationAnswer) => void;
   #reject!: (error: RstoreError) => void;
 
-  constructor(operation: Operation, { timeoutMs, requestId, span }: PendingOptions) {
+  constructor(operation: Operation, { timeoutMs, requestId, span, cluster }: PendingOptions) {
     this.operation = operation;
     this.sizeBytes = operationMaxBytes(operation);
     this.requestId = requestId;
     this.alone = requestId !== undefined || returnsPrevious(operation);
     this.span = span;
+    this.cluster = cluster;
     this.beganMs = performance.now();
     this.deadlineMs = this.beganMs + timeoutMs;
     this.answer = new Promise((resolve, reject) => {

@@ -8,7 +8,9 @@ import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
 import { pause } from "./pause.ts";
 import { backoffMs } from "./retry.ts";
+import { inCluster, isOtherCluster, SameCluster } from "./same-cluster.ts";
 import type {
+  AnswerHeader,
   BytesLike,
   Compare,
   KeyValue,
@@ -37,11 +39,13 @@ export class Transaction {
   readonly #writes = new Map<string, TxnOperation>();
   /** The revision of the first read, which all later reads use. */
   #snapshot: Promise<bigint> | undefined;
+  /** In another cluster, a key may have the same revision and another value. */
+  readonly #cluster = new SameCluster("transaction");
   /** The number of reads in progress. */
   #reading = 0;
   /** Whether the commit has begun. Later writes can't be part of it. */
   #isClosed = false;
-  #isCompacted = false;
+  #compacted: RstoreError | undefined;
   /** The first read that failed. The function may have caught its error. */
   #failedRead: { readonly error: unknown } | undefined;
 
@@ -135,19 +139,20 @@ export class Transaction {
     if (this.#failedRead !== undefined) throw this.#failedRead.error;
     const compares = [...this.#compares.values(), ...this.#ofPrefixes];
     const success = [...(this.#readOfHistory ? [this.#readOfHistory] : []), ...this.#writes.values()];
+    const options = { ...this.#options, [inCluster]: this.#cluster };
     try {
-      return (await this.#store.txn({ compares, success }, this.#options)).succeeded;
+      return (await this.#store.txn({ compares, success }, options)).succeeded;
     } catch (error) {
       const isCompacted = error instanceof RstoreError && error.reason === "compacted";
       if (!isCompacted || error.outcome !== "not-applied") throw error;
-      this.#isCompacted = true;
+      this.#compacted = error;
       return false;
     }
   }
 
-  /** @internal Whether a read or the commit failed because the revision of the first read was compacted. */
-  get isCompacted(): boolean {
-    return this.#isCompacted;
+  /** @internal The error of a read or the commit, if the revision of the first read was compacted or is of another cluster. */
+  get compacted(): RstoreError | undefined {
+    return this.#compacted;
   }
 
   #write(key: Uint8Array, operation: TxnOperation): void {
@@ -164,13 +169,17 @@ export class Transaction {
     this.#compares.set(mapKeyFrom(own), { key: own, modRevision: keyValue?.modRevision ?? 0n });
   }
 
-  async #read<Answer extends { readonly header: { readonly revision: bigint } }>(
+  async #read<Answer extends { readonly header: AnswerHeader }>(
     ask: (at: { readonly revision?: bigint }) => Promise<Answer>,
   ): Promise<Answer> {
+    const checked = (answer: Answer): Answer => {
+      this.#cluster.expect(answer.header.clusterId);
+      return answer;
+    };
     this.#reading++;
     try {
-      if (this.#snapshot !== undefined) return await ask({ revision: await this.#snapshot });
-      const first = ask({});
+      if (this.#snapshot !== undefined) return checked(await ask({ revision: await this.#snapshot }));
+      const first = ask({}).then(checked);
       this.#snapshot = first.then(({ header }) => header.revision);
       // The error of a read that fails goes to its caller.
       this.#snapshot.catch(() => {});
@@ -183,7 +192,7 @@ export class Transaction {
   /** Records the error of a read, and returns it. */
   #failed(error: unknown): unknown {
     this.#failedRead ??= { error };
-    this.#isCompacted ||= error instanceof RstoreError && error.reason === "compacted";
+    if (error instanceof RstoreError && error.reason === "compacted") this.#compacted ??= error;
     return error;
   }
 }
@@ -210,11 +219,14 @@ export async function transact<T>(
       if (error.reason === "deadline-exceeded" && attempts > 1)
         throw withWholeTimeout(error, attempts, timeoutMs);
       // The next attempt reads a newer revision. That does not help other calls that the function makes.
-      if (error.reason !== "compacted" || !tx.isCompacted) throw error;
+      if (error.reason !== "compacted" || tx.compacted === undefined) throw error;
     }
-    isOnlyCompacted &&= tx.isCompacted;
+    isOnlyCompacted &&= tx.compacted !== undefined;
     const afterMs = backoffMs(attempts, Math.random());
     if (attempts >= attemptsMax || performance.now() + afterMs >= deadlineMs) {
+      if (tx.compacted !== undefined && isOtherCluster(tx.compacted)) {
+        throw new RstoreError("compare-failed", `${tx.compacted.message}. Nothing was written`);
+      }
       const how =
         attempts === 1 && attemptsMax > 1
           ? `and its timeout of ${timeoutMs} ms leaves no time for a second attempt`

@@ -2,6 +2,7 @@ import { type Command, Option } from "commander";
 import type { Client } from "../client.ts";
 import { isDeleteLimit } from "../delete-pages.ts";
 import { RstoreError } from "../errors.ts";
+import { isOtherCluster } from "../same-cluster.ts";
 import type { DeletePagesOptions, DeleteResult, KeyValue } from "../types.ts";
 import { example, revisionFrom } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
@@ -97,7 +98,10 @@ async function deleteInSteps(
     }
   } catch (error) {
     if (deleted === 0n || !(error instanceof RstoreError)) throw error;
-    const message = `${deleted} keys were deleted, then it failed: ${error.message}. Run the command again to delete the rest`;
+    const advice = isOtherCluster(error)
+      ? "See docs/guide/backup.md#two-clusters"
+      : "Run the command again to delete the rest";
+    const message = `${deleted} keys were deleted, then it failed: ${error.message}. ${advice}`;
     throw new CliError(exitCodes.outcomeUnknown, message, { cause: error });
   }
   return { deleted, revision, previous };
