@@ -18,6 +18,7 @@ import { notObservedStatus } from "../status/not-observed.ts";
 import { statusFrom } from "../status/status.ts";
 import { keepFinalizer } from "./finalizer.ts";
 import { HiddenFieldsError, isWholeSpec } from "./hidden-fields.ts";
+import { ignoredOriginsEvent } from "./ignored-origins.ts";
 import { logConditions } from "./log-conditions.ts";
 import { type Observed, observeStore } from "./observe-store.ts";
 import { reachedEvents } from "./reached-events.ts";
@@ -176,6 +177,9 @@ export class Reconciler {
     await this.#writeIfSame(status, this.#nextStatus(planned, context));
     logConditions(this.#parts.log, nameOf(store), before, status.current);
     for (const event of reachedEvents(before, status.current, input.now)) void context.event(event);
+    if (status.current.observedGeneration === before.observedGeneration) return;
+    const warning = ignoredOriginsEvent(store.spec.allowedOrigins);
+    if (warning !== undefined) void context.event(warning);
   }
 
   #nextStatus(planned: Plan, observed: Observed): StatusChange {
