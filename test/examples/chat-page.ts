@@ -56,6 +56,14 @@ export class ChatPage {
     await this.page.keyboard.press("Enter");
   }
 
+  /** Whether this message can be read without scrolling. */
+  async isInView(text: string): Promise<boolean> {
+    const scroller = this.page.getByRole("region", { name: "Messages" });
+    const view = (await scroller.boundingBox())!;
+    const message = (await scroller.getByText(text, { exact: true }).boundingBox())!;
+    return message.y >= view.y && message.y + message.height <= view.y + view.height;
+  }
+
   /** The messages of the open conversation. */
   texts(): Promise<string[]> {
     return this.page.locator("#messages p").allTextContents();

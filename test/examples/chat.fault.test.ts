@@ -68,8 +68,12 @@ describe("examples/chat", () => {
       const later = await (await ChatPage.open(browsers[0]!, second.url)).signIn("ada");
       await later.page.getByRole("link", { name: /bob/ }).click();
       await expect.poll(() => later.texts()).toEqual(atAda.slice(-50));
+      // The keyboard of a phone makes the page shorter.
+      await later.page.setViewportSize({ width: 1280, height: 380 });
+      await expect.poll(() => later.isInView(atAda.at(-1)!)).toBe(true);
       await later.page.getByRole("button", { name: "Earlier messages" }).click();
       await expect.poll(() => later.texts()).toEqual(atAda);
+      expect(await later.isInView(atAda.at(-50)!)).toBe(true);
       expect([...ada.problems, ...bob.problems, ...later.problems]).toEqual([]);
     });
 

@@ -57,6 +57,8 @@ export class ConversationView {
   show(): void {
     const scroller = byId("scroller");
     const isAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < 50;
+    const anchor = [...byId("messages").children].find((item) => topOf(item) >= topOf(scroller));
+    const anchorTop = topOf(anchor ?? scroller);
     const delivered = [...this.#messages.values()].sort((a, b) => a.number - b.number);
     const waiting = this.#outbox.waiting.filter(({ to }) => to === this.partner);
     showList<Message | OutgoingMessage>(
@@ -68,6 +70,10 @@ export class ConversationView {
     );
     byId("earlier").hidden = !this.#hasEarlier;
     if (isAtEnd) scroller.scrollTop = scroller.scrollHeight;
+    else if (anchor?.isConnected && topOf(anchor) !== anchorTop) {
+      // Messages were added or deleted above the one that is being read.
+      scroller.scrollTop += topOf(anchor) - anchorTop;
+    }
   }
 
   #showMessage(message: Message | OutgoingMessage, part: (selector: string) => HTMLElement): void {
@@ -92,4 +98,8 @@ export class ConversationView {
       void this.#connection.call((chat, options) => chat.deleteMessage(request, options));
     };
   }
+}
+
+function topOf(element: Element): number {
+  return element.getBoundingClientRect().top;
 }

@@ -32,6 +32,15 @@ function copyOf(templateId: string): Element {
   return byId<HTMLTemplateElement>(templateId).content.firstElementChild!.cloneNode(true) as Element;
 }
 
+/** Keeps the lowest visible line in view when the element gets shorter, as for the keyboard of a phone. */
+export function keepBottomInView(scroller: HTMLElement): void {
+  let height = 0;
+  new ResizeObserver(() => {
+    if (scroller.clientHeight < height) scroller.scrollTop += height - scroller.clientHeight;
+    height = scroller.clientHeight;
+  }).observe(scroller);
+}
+
 /** The time of today, or the date of another day. */
 export function timeText(date: Date): string {
   const isToday = date.toDateString() === new Date().toDateString();

@@ -3,7 +3,7 @@ import type { FollowResponse } from "../gen/chat/v1/chat_pb.ts";
 import { Connection } from "./connection.ts";
 import { ConversationList } from "./conversation-list.ts";
 import { ConversationView } from "./conversation-view.ts";
-import { byId } from "./dom.ts";
+import { byId, keepBottomInView } from "./dom.ts";
 import { Outbox } from "./outbox.ts";
 
 /** A busy server computes the digest of a password for a while. */
@@ -156,6 +156,7 @@ addEventListener("visibilitychange", show);
 addEventListener("beforeunload", (event) => {
   if (outbox.waiting.some(({ problem }) => problem === undefined)) event.preventDefault();
 });
+keepBottomInView(byId("scroller"));
 
 if (typeof localStorage.token === "string") void run(localStorage.token);
 else byId("welcome").hidden = false;
