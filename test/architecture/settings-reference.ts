@@ -9,15 +9,30 @@ import { showBytes } from "@rstore/replica/internal/runtime/setting-types";
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from "yaml";
 import { readRepositoryFile } from "./source-tree.ts";
 
+const withoutField = `### Settings without a field on Kubernetes
+
+The resource has no field for some limits, such as \`--request-max-timeout-ms\`, \`--disk-deadline-ms\` and \`--log-pinned-max-bytes\`.
+Add the variable to the store's StatefulSet, and [restart the pods](../guide/running.md#restart-the-pods):
+
+\`\`\`sh
+kubectl set env statefulset/example RSTORE_REQUEST_MAX_TIMEOUT_MS=600000
+kubectl rollout restart statefulset/example
+\`\`\`
+
+- With an invalid value, the first new pod does not start, and \`Degraded\` says why. A store of one or two is then down. Correct the value, and run both commands again.
+- **The variable is lost when you change \`spec.storage.size\`** or create the store again. Set it again then.
+- To remove the variable, give its name with a \`-\` at the end, and no value.`;
+
 /** Generates docs/reference/settings.md from the code and from the chart's values. */
 export function settingsReference(): string {
   return `${[
     "# Settings",
     "<!-- Made by `npm run generate` from replica/src/runtime/config.ts, operator/src/settings.ts and charts/rstore/values.yaml. -->",
-    "On Kubernetes, stores are configured by their resource: see [replicatedstore.md](replicatedstore.md). The operator derives the replicas' settings from it and sets them as environment variables. The flags of the command line are in [cli.md](cli.md).",
+    "On Kubernetes, stores are configured by their resource: see [replicatedstore.md](replicatedstore.md). The operator derives the replicas' settings from it and sets them as environment variables. You can [set the others yourself](#settings-without-a-field-on-kubernetes). The flags of the command line are in [cli.md](cli.md).",
     "## Replica",
     "`rstore-replica` accepts each setting as a flag, as an environment variable, and as a key of the YAML file in `--config`. Flags have priority over variables, and variables over the file. The key is the flag in camelCase: `--data-dir` becomes `dataDir`. Sizes are in bytes or have a unit: `64MiB`. An empty value means the default. If a setting is invalid, unknown or contradicts another one, the process exits with code 64 and a message that names the setting. It also exits if the data directory does not exist and its name is probably a mistake: not UTF-8, in quotation marks, with white space around it, with a `# comment` at its end, or with a `~` or `$` for a shell.",
     table(["flag", "variable", "default", ""], replicaRows()),
+    withoutField,
     "## Operator",
     "The chart sets these flags from its values. With an invalid flag, the process exits with code 64.",
     table(["flag", "variable", "default", ""], operatorRows()),

@@ -185,7 +185,7 @@ function statusTable(all: readonly EndpointResult<ReplicaStatus>[]): Promise<str
 const hashTimeoutMs = 60_000;
 
 const SLOW_HASH_ADVICE =
-  "A hash reads the whole store, so a healthy member may need more time: raise --timeout, and above 60s also the replicas' --request-max-timeout-ms";
+  "A hash reads the whole store, so a healthy member may need more time: raise --timeout, and above 60s also the replicas' --request-max-timeout-ms (on Kubernetes, see docs/reference/settings.md)";
 
 function addHash(program: Command, io: CliIo): void {
   program
