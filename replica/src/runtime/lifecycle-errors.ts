@@ -16,6 +16,7 @@ export function storageRefusal(error: unknown): unknown {
     alreadyInitialized: "already-initialized",
     notRemoved: "invalid-argument",
     noSpace: "no-space",
+    noResources: "not-ready",
     badSnapshot: "internal",
     closed: "shutting-down",
   } as const;

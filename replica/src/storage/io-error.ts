@@ -3,6 +3,10 @@ import { systemCodeOf } from "@rstore/proto/words/system-errors";
 /** LMDB reports errno values as `code` (those of Linux here); node:fs reports their names. */
 const fullCodes = new Set<unknown>([28, 27, 122, "ENOSPC", "EFBIG", "EDQUOT"]);
 const failedCodes = new Set<unknown>([5, "EIO"]);
+const shortageCodes = new Set<unknown>([12, 23, 24, "ENOMEM", "ENFILE", "EMFILE"]);
+
+/** EAGAIN from mdb_env_copyfd1, which starts a thread. */
+const noThreadCode = 11;
 
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_INVALID: the file is damaged. */
 const damageCodes = new Set<unknown>([-30797, -30796, -30793]);
@@ -77,6 +81,13 @@ export function machineAdvice(error: unknown): string | undefined {
   const { errno } = error as NodeJS.ErrnoException;
   const number = errno === undefined ? Number(systemCodeOf(error)) : -errno;
   return machineFailures.find(([errnos]) => errnos.includes(number))?.[1];
+}
+
+/** Advice if a copy of the store failed for lack of threads, memory or file descriptors. */
+export function shortageAdvice(error: unknown): string | undefined {
+  const code = systemCodeOf(error);
+  if (code === noThreadCode) return "raise the limit of threads (ulimit -u, TasksMax, podPidsLimit)";
+  return shortageCodes.has(code) ? machineAdvice(error) : undefined;
 }
 
 /** Whether the error comes from the system or LMDB. Node.js's own codes begin with `ERR_`, and with `ERR_FS_` if a file is the cause. */

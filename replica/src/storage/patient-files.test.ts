@@ -19,7 +19,7 @@ afterEach(() => removeFolder(folder));
 function crowdedMachine(): Machine {
   const { files } = systemMachine;
   const refusing =
-    <Arguments extends unknown[], T>(open: (...args: Arguments) => Promise<T>) =>
+    <Arguments extends unknown[], T>(open: (...args: Arguments) => Promise<T> | T) =>
     async (...args: Arguments): Promise<T> => {
       if (crowded) throw Object.assign(new Error("EMFILE: too many open files, open"), { code: "EMFILE" });
       return open(...args);
@@ -30,7 +30,11 @@ function crowdedMachine(): Machine {
     openLogFile: refusing(openLogFile),
     syncFolder: refusing(syncFolder),
   };
-  return { ...systemMachine, files: { ...files, ...refused } };
+  return {
+    ...systemMachine,
+    checkDataFile: refusing(systemMachine.checkDataFile),
+    files: { ...files, ...refused },
+  };
 }
 
 async function fillSegments(after: (delayMs: number, callback: () => void) => () => void) {
@@ -83,4 +87,12 @@ it("isWaiting is true only while an operation waits because too many files are o
   crowded = true;
   await machine.files.syncFolder(folder);
   expect([...waiting, machine.isWaiting()]).toEqual([true, false]);
+});
+
+it("checks a data file, such as a received snapshot, once a file can be opened again", async () => {
+  crowded = true;
+  const machine = withPatience(crowdedMachine(), () => {
+    crowded = false;
+  });
+  expect(await machine.checkDataFile(`${folder}/data.mdb`, { walk: false })).toEqual({ kind: "missing" });
 });

@@ -59,7 +59,7 @@ export function withPatience(
     files: patientFiles,
     isWaiting: () => waiting > 0,
     openTables: (file, tables) => machine.openTables(file, tables),
-    checkDataFile: (file, options) => machine.checkDataFile(file, options),
+    checkDataFile: (file, options) => patiently(async () => machine.checkDataFile(file, options)),
     lockDirectory: (paths) => machine.lockDirectory(paths),
     refusesMappings: (directory) => machine.refusesMappings(directory),
     makeIncompressible: (block) => machine.makeIncompressible(block),

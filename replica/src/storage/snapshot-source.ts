@@ -7,7 +7,7 @@ import type { SnapshotMetadata } from "../raft/types.ts";
 import { copyRecords } from "./copy-records.ts";
 import { measureSpace } from "./disk-space.ts";
 import type { Environment } from "./environment.ts";
-import { isFull, isLost, isUnaccounted } from "./io-error.ts";
+import { isFull, isLost, isUnaccounted, shortageAdvice } from "./io-error.ts";
 import type { FileSystem } from "./machine.types.ts";
 import { type OpenContext, openEnvironment } from "./open-raft.ts";
 import { isStoreDamage } from "./open-store.ts";
@@ -107,7 +107,7 @@ export class LocalSnapshots implements SnapshotSource {
       return description;
     } catch (error) {
       await files.remove(folder);
-      throw isFull(error) ? noSpace("a snapshot", error) : error;
+      throw refusalFor(error) ?? error;
     }
   }
 
@@ -324,6 +324,14 @@ export async function requireSpace(context: OpenContext, bytes: number, what: st
     if (await hasRoom()) return;
   }
   throw noSpace(what);
+}
+
+/** These failures leave the store intact, so the process continues and the snapshot is tried again. */
+function refusalFor(cause: unknown): StorageError | undefined {
+  if (isFull(cause)) return noSpace("a snapshot", cause);
+  const advice = shortageAdvice(cause);
+  if (advice === undefined) return undefined;
+  return new StorageError("noResources", `${(cause as Error).message}; ${advice}`, { cause });
 }
 
 function noSpace(what: string, cause?: unknown): StorageError {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import type { FatalError } from "../errors.ts";
 import type { Machine } from "./machine.types.ts";
 import { Scrub } from "./scrub.ts";
+import { withCode } from "./system/copy-error.ts";
 import { LmdbEngine } from "./system/lmdb-engine.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import {
@@ -152,6 +153,20 @@ describe("making a snapshot", () => {
     copied.resolve();
     await expect(creating).rejects.toThrow("the process is ending");
     await expect.poll(() => openTest(path("leader")).then((opened) => (leader = opened))).toBeDefined();
+  });
+
+  it.each([
+    ["Resource temporarily unavailable", "raise the limit of threads"],
+    ["Too many open files", "raise the limit of open files"],
+    ["Cannot allocate memory", "too little memory"],
+  ])("is refused if the copy fails with '%s', and succeeds later", async (text, advice) => {
+    const copyTo = vi.spyOn(LmdbEngine.prototype, "copyTo").mockRejectedValueOnce(withCode(new Error(text)));
+    onTestFinished(() => copyTo.mockRestore());
+    await expect(leader.snapshots.create()).rejects.toMatchObject({
+      code: "noResources",
+      message: expect.stringContaining(advice),
+    });
+    await expect(leader.snapshots.create()).resolves.toBeDefined();
   });
 
   it("is refused when the disk has no room (B11)", async () => {

@@ -171,6 +171,7 @@ export interface ReceivedSnapshot {
 
 export type StorageErrorCode =
   | "noSpace"
+  | "noResources"
   | "badSnapshot"
   | "wrongCluster"
   | "wrongMember"

@@ -8,6 +8,9 @@ const codes: readonly (readonly [text: RegExp, code: number])[] = [
   [/^(disk )?quota exceeded/i, 122],
   [/^file too large/i, 27],
   [/^(input\/output|i\/o) error/i, 5],
+  [/^resource temporarily unavailable/i, 11],
+  [/^(cannot allocate|out of) memory/i, 12],
+  [/^(too many open files|no file descriptors available)/i, 24],
 ];
 
 /** Adds the error code to an error that only has a message, such as that of lmdb-js' `backup`. */
