@@ -30,6 +30,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "cluster.version": "configuration",
   "raft.configuration": "configuration",
   "raft.handover": "leader",
+  "raft.resigned": "leader",
   "raft.failed": "process",
   "snapshot.made": "snapshot",
   "snapshot.refused": "snapshot",

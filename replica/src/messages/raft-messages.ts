@@ -53,6 +53,16 @@ export const raftMessages = defineMessages({
     meaning: "The leader stops, or its disk is full or stalled, so another member should lead.",
     action: "None. If done is false, an election follows.",
   },
+  "raft.resigned": {
+    level: "warn",
+    text: "steps down as leader, because a majority answers its heartbeats but does not receive its entries",
+    fields: {},
+    repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
+    meaning:
+      "Entries have a connection of their own, which has stalled or can't be opened. No write was committed meanwhile. The others elect a leader.",
+    action:
+      "Check whether this host's network drops large packets (MTU) or new connections, or is overloaded. Until it is repaired, send clients to the other members.",
+  },
   "raft.failed": {
     level: "error",
     text: "the consensus core failed in state {status}",
@@ -73,7 +83,7 @@ export const raftMessages = defineMessages({
     fields: { reason: "the error code of the storage", message: "the error" },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["reason"] },
     meaning: "A member needs a snapshot, but the store could not be copied. The copy is retried.",
-    action: "Check the disk space: a snapshot needs as much as the store.",
+    action: "Follow the advice in the line. A snapshot needs as much disk space as the store.",
   },
   "snapshot.offered": {
     level: "info",

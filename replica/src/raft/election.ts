@@ -203,6 +203,6 @@ export function leaderDisconnected(raft: Raft): void {
 }
 
 /** Leader: whether a quorum has answered within an election timeout (check-quorum, dissertation §6.2). */
-export function hasActiveQuorum(raft: Raft): boolean {
-  return jointPosition(raft.configuration, (id) => (raft.isActive(id) ? 1n : 0n)) >= 1n;
+export function hasActiveQuorum(raft: Raft, isExcluded?: (id: MemberId) => boolean): boolean {
+  return jointPosition(raft.configuration, (id) => (raft.isActive(id) && !isExcluded?.(id) ? 1n : 0n)) >= 1n;
 }

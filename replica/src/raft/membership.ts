@@ -5,15 +5,8 @@ import { jointPosition } from "./quorum/joint.ts";
 import type { Raft } from "./raft.ts";
 import { maybeFinishRound } from "./read-index.ts";
 import { broadcastHeartbeat, sendAppends, sendHeartbeat } from "./replication.ts";
-import { abortTransfer, bestSuccessor, sendTimeoutNow } from "./transfer.ts";
-import {
-  type ChangeRefusal,
-  type ChangeResult,
-  type Configuration,
-  type MemberId,
-  NO_MEMBER,
-  type TargetConfiguration,
-} from "./types.ts";
+import { bestSuccessor, stepDown } from "./transfer.ts";
+import type { ChangeRefusal, ChangeResult, Configuration, MemberId, TargetConfiguration } from "./types.ts";
 
 /**
  * Leader: appends the first configuration on the way to `target`. If that is joint, the leader leaves it automatically
@@ -102,10 +95,7 @@ export function maybeLeaveJoint(raft: Raft): void {
 export function maybeStepDown(raft: Raft): void {
   if (!raft.configurations.isInForceCommitted() || isVoter(raft.configuration, raft.id)) return;
   sendAppends(raft);
-  const successor = bestSuccessor(raft);
-  if (successor !== NO_MEMBER) sendTimeoutNow(raft, successor);
-  abortTransfer(raft);
-  raft.becomeFollower(raft.term, NO_MEMBER);
+  stepDown(raft, bestSuccessor(raft));
 }
 
 /**

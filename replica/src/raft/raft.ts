@@ -97,6 +97,8 @@ export class Raft {
   /** Campaigns since the start: pre-votes, and elections. */
   preVotesStarted = 0;
   electionsStarted = 0;
+  /** How often this member has stepped down because its appends were lost. */
+  resignations = 0;
 
   /** Candidate and pre-candidate: the responses so far. */
   readonly votes = new Map<MemberId, boolean>();

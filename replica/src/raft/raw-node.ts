@@ -175,7 +175,9 @@ export class RawNode {
   /** An append to the peer was probably lost: probe for its last matching entry before sending more. */
   peerUnreachable(peer: MemberId): void {
     const progress = this.#raft.tracker.find(peer);
-    if (progress?.state === "replicate") progress.becomeProbe();
+    if (progress === undefined) return;
+    progress.appendsLostTick ??= this.#raft.nowTick;
+    if (progress.state === "replicate") progress.becomeProbe();
   }
 
   /** Leader: sends the commit index to the member at once, because callers there wait for it. */
@@ -187,7 +189,7 @@ export class RawNode {
   /** The snapshot of an InstallSnapshot was delivered to the peer, or its delivery failed. */
   snapshotSent(peer: MemberId, ok: boolean): void {
     const progress = this.#raft.tracker.find(peer);
-    if (progress !== undefined) snapshotSent(progress, ok);
+    if (progress !== undefined) snapshotSent(progress, ok, this.#raft.nowTick);
   }
 
   /** Starts a pre-vote now: for a cluster of one, and for tests. Does nothing without a vote. */
@@ -291,6 +293,10 @@ export class RawNode {
   get leaderSilentTicks(): number {
     const { role, leader, electionElapsedTicks } = this.#raft;
     return role === "follower" && leader !== NO_MEMBER ? electionElapsedTicks : 0;
+  }
+
+  get resignations(): number {
+    return this.#raft.resignations;
   }
 
   get appliedIndex(): bigint {

@@ -102,7 +102,7 @@ function memberStatus(raft: Raft, progress: Progress): MemberStatus {
     state: isSelf ? "replicate" : state,
     paused: !isSelf && paused,
     pendingSnapshotIndex,
-    needsSnapshot: state === "snapshot" || (!isSelf && next < raft.log.firstIndex),
+    needsSnapshot: !isSelf && progress.needsSnapshot(raft.log.firstIndex),
     lagging: reachedIndex < raft.pastCommit.index,
     recentActive: isSelf || progress.wasHeardWithin(raft.options.electionTimeoutTicks, raft.nowTick),
     inflightMessages: inflights.count,

@@ -9,6 +9,7 @@ import {
   handleAppendEntriesResponse,
   handleHeartbeatResponse,
 } from "./replication.ts";
+import { maybeResign } from "./resignation.ts";
 import { ignore, type StepTable } from "./step-table.ts";
 import { maybeTimeoutNow, tickTransfer } from "./transfer.ts";
 import { type Message, NO_MEMBER } from "./types.ts";
@@ -31,6 +32,7 @@ export const stepLeader: StepTable = {
     const progress = raft.tracker.find(message.from);
     if (progress === undefined) return;
     progress.lastHeardTick = raft.nowTick;
+    progress.forgetLosses();
     handleAppendEntriesResponse(raft, progress, message);
     maybeTimeoutNow(raft, progress);
   },
@@ -61,5 +63,5 @@ export function tickLeader(raft: Raft): void {
   raft.heartbeatElapsedTicks++;
   if (raft.heartbeatElapsedTicks < raft.options.heartbeatTicks) return;
   raft.heartbeatElapsedTicks = 0;
-  broadcastHeartbeat(raft);
+  if (!maybeResign(raft)) broadcastHeartbeat(raft);
 }

@@ -41,7 +41,13 @@ export function maybeTimeoutNow(raft: Raft, progress: Progress): boolean {
   return true;
 }
 
-export function sendTimeoutNow(raft: Raft, to: MemberId): void {
+/** Leader: becomes a follower, and asks the successor to campaign, even if its log lacks entries. */
+export function stepDown(raft: Raft, successor: MemberId): void {
+  if (successor !== NO_MEMBER) sendTimeoutNow(raft, successor);
+  raft.becomeFollower(raft.term, NO_MEMBER);
+}
+
+function sendTimeoutNow(raft: Raft, to: MemberId): void {
   const { id: from, term } = raft;
   raft.send({ type: "TimeoutNow", from, to, term });
 }
@@ -58,11 +64,11 @@ export function tickTransfer(raft: Raft): void {
 }
 
 /** The active voter with the longest log, which can win an election at once. */
-export function bestSuccessor(raft: Raft): MemberId {
+export function bestSuccessor(raft: Raft, isExcluded?: (id: MemberId) => boolean): MemberId {
   let best: Progress | undefined;
   for (const id of raft.configuration.voters) {
     const progress = raft.tracker.member(id);
-    if (id === raft.id || progress === undefined || !raft.isActive(id)) continue;
+    if (id === raft.id || progress === undefined || !raft.isActive(id) || isExcluded?.(id)) continue;
     if (best === undefined || progress.match > best.match) best = progress;
   }
   return best?.id ?? NO_MEMBER;

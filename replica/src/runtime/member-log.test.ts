@@ -80,7 +80,7 @@ test("a new term is logged once, with the role or alone", () => {
   const told: unknown[] = [];
   const logger: Logger = { isDebug: false, record: (id, fields) => void told.push([id, fields]) };
   const memberLog = new MemberLog(logger, { term: 1n, compactedRevision: 0n });
-  memberLog.roleChanged({ role: "candidate", leader: 0n }, 2n);
+  memberLog.roleChanged({ role: "candidate", leader: 0n }, { term: 2n, resignations: 0 });
   memberLog.progressed({ term: 2n, compactedRevision: 0n });
   memberLog.progressed({ term: 3n, compactedRevision: 0n });
   memberLog.progressed({ term: 3n, compactedRevision: 0n });
@@ -88,4 +88,15 @@ test("a new term is logged once, with the role or alone", () => {
     ["raft.role", { role: "candidate", leader: "0".repeat(16), term: 2n }],
     ["raft.term", { term: 3n, before: 2n }],
   ]);
+});
+
+test("a leader that steps down because its entries are lost says so once", () => {
+  const ids: string[] = [];
+  const memberLog = new MemberLog(
+    { isDebug: false, record: (id) => void ids.push(id) },
+    { term: 2n, compactedRevision: 0n },
+  );
+  for (const resignations of [0, 1, 1])
+    memberLog.roleChanged({ role: "follower", leader: 0n }, { term: 2n, resignations });
+  expect(ids).toEqual(["raft.role", "raft.resigned", "raft.role", "raft.role"]);
 });

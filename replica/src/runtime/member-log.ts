@@ -1,6 +1,7 @@
 import { formatId } from "@rstore/proto/words/ids";
 import type { Logger } from "../log.ts";
 import { describeIndexedConfiguration } from "../raft/describe.ts";
+import type { RawNode } from "../raft/raw-node.ts";
 import type { IndexedConfiguration, SoftState } from "../raft/types.ts";
 
 /** Values that change without an event of their own. */
@@ -14,6 +15,7 @@ export class MemberLog {
   readonly #log: Logger;
   #term: bigint;
   #compactedRevision: bigint;
+  #resignations = 0;
 
   constructor(log: Logger, { term, compactedRevision }: Progress) {
     this.#log = log;
@@ -21,7 +23,12 @@ export class MemberLog {
     this.#compactedRevision = compactedRevision;
   }
 
-  roleChanged({ role, leader }: SoftState, term: bigint): void {
+  roleChanged(
+    { role, leader }: SoftState,
+    { term, resignations }: Pick<RawNode, "term" | "resignations">,
+  ): void {
+    if (resignations > this.#resignations) this.#log.record("raft.resigned", {});
+    this.#resignations = resignations;
     this.#term = term;
     this.#log.record("raft.role", { role, leader: formatId(leader), term });
   }

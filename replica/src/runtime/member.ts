@@ -395,7 +395,7 @@ export class Member {
     const before = this.#softState;
     this.#softState = state;
     if (before.role !== state.role || before.leader !== state.leader) {
-      this.#log.roleChanged(state, this.node.term);
+      this.#log.roleChanged(state, this.node);
     }
     if (before.leader !== state.leader) this.writes.leaderIs(state.leader, clock.nowMs());
     if (this.#elections.leaderIs(state.leader, this.node.term)) metrics.leaderChanges.increment();

@@ -58,6 +58,12 @@ const FAILURES_UNTIL_WARNING = 20;
 const FAILURES_BETWEEN_WARNINGS = 80;
 const WARNINGS_PER_OUTAGE_MAX = 8;
 
+/** A silent control stream stops the bulk stream. So if the bulk stream times out, small messages still arrive. */
+const silenceReasons: Readonly<Record<StreamPurpose, string>> = {
+  control: "the peer does not answer pings",
+  bulk: "small messages arrive, but writes are stuck: the network drops large packets (MTU), or is too slow for them",
+};
+
 /** The reason why an attempt ended. Only "lost" means that the peer's process may have ended. */
 type End = { readonly cause: "lost" | "ended" | "own" | "stopped"; readonly error: PeerError };
 
@@ -282,7 +288,7 @@ export class OutgoingStream {
         this.#roundTripMs = roundTripMs;
       },
       dead: () => {
-        const error = new PeerError("timeout", "the peer does not answer pings");
+        const error = new PeerError("timeout", silenceReasons[kind]);
         this.#finish(attempt, { cause: "own", error });
       },
     });

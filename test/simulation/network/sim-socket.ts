@@ -120,6 +120,10 @@ export class SimSocket {
       answered(undefined);
       return;
     }
+    if (this.out.isBlocked || this.other.out.isBlocked) {
+      this.#pings.add(answered);
+      return;
+    }
     const roundTripUs = this.#roundTripUs();
     if (roundTripUs !== undefined) {
       // Added immediately, because a separate event for each ping would be a sixth of all events.

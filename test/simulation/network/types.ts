@@ -21,6 +21,8 @@ export interface LinkWeather {
   readonly duplicateChance: number;
   /** The probability that a message is delivered after later ones. */
   readonly reorderChance: number;
+  /** Larger data never arrives and blocks its connection, as with a wrong MTU. */
+  readonly packetMaxBytes?: number;
   /**
    * The probability that a bit of a frame is flipped, which the receiver's checksum must detect. This needs encoded
    * frames.

@@ -23,6 +23,8 @@ export class Wire {
   unreadBytes = 0;
   /** The sequence number of the last arrived data. */
   arrivedSequence = 0;
+  /** Whether data was too large for the link. Nothing after it arrives. */
+  isBlocked = false;
   readonly #parts: NetworkParts;
   readonly #ends: WireEnds;
   #queue: Parcel[] = [];
@@ -49,7 +51,7 @@ export class Wire {
 
   send(body: Body, sizeBytes: number): void {
     const { world } = this.#parts;
-    const { bytesPerSecond } = this.link.weather;
+    const { bytesPerSecond, packetMaxBytes = Number.POSITIVE_INFINITY } = this.link.weather;
     let dueUs = world.nowUs + this.link.latencyUs();
     if (bytesPerSecond !== undefined) {
       if (this.#busyUntilUs > world.nowUs) world.coverage.count("network.throttled");
@@ -59,6 +61,8 @@ export class Wire {
     dueUs = Math.round(dueUs);
     this.#sequence += 1;
     this.unreadBytes += sizeBytes;
+    this.isBlocked ||= sizeBytes > packetMaxBytes;
+    if (this.isBlocked) return;
     this.#queue.push({ body, sizeBytes, sequence: this.#sequence, dueUs });
     if (!this.#scheduled) this.#schedule(dueUs);
   }

@@ -30,6 +30,9 @@ export class Progress {
   /** The highest read-index sequence of this term that the member acknowledged. */
   readSequence = 0n;
   lastHeardTick: number = NEVER;
+  /** The tick at which an append or snapshot was first reported as lost, if none has arrived since. */
+  appendsLostTick: number | undefined;
+  hasSnapshotFailed = false;
   readonly inflights: Inflights;
 
   constructor(id: MemberId, next: bigint, inflights: Inflights) {
@@ -40,6 +43,16 @@ export class Progress {
 
   isPaused(): boolean {
     return this.state === "snapshot" || this.paused;
+  }
+
+  /** Whether a log that begins at `firstIndex` can't bring the member up to date. */
+  needsSnapshot(firstIndex: bigint): boolean {
+    return this.state === "snapshot" || this.next < firstIndex;
+  }
+
+  forgetLosses(): void {
+    this.appendsLostTick = undefined;
+    this.hasSnapshotFailed = false;
   }
 
   becomeProbe(): void {

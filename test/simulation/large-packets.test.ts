@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { calmShape, followerOf, leaderOf, putOf, runUntil, withCluster } from "./calm-cluster.ts";
+import type { ReplicaCluster } from "./cluster/replica-cluster.ts";
+
+function putLarge(cluster: ReplicaCluster): void {
+  const { replica, clock } = leaderOf(cluster);
+  cluster.world.at(0, () => {
+    const options = { deadlineMs: clock!.nowMs() + 5000, forward: false };
+    replica!.write([putOf("key", Buffer.alloc(5000))], options).catch(() => {});
+  });
+}
+
+test.each([3, 5])(
+  "of %i members another one leads if the leader's network drops large packets (A19)",
+  async (members) => {
+    await withCluster(calmShape(members), (cluster) => {
+      const faulty = leaderOf(cluster);
+      const { machine } = followerOf(cluster).member!;
+      for (const { index } of cluster.slots) {
+        cluster.network.setLinkWeather(faulty.index, index, {
+          ...cluster.shape.network,
+          packetMaxBytes: 1400,
+        });
+      }
+      putLarge(cluster);
+      runUntil(cluster, () => cluster.leaders().some((leader) => leader !== faulty));
+      expect([machine.store.revision, faulty.member!.node.resignations]).toEqual([1n, 1]);
+      putLarge(cluster);
+      runUntil(cluster, () => cluster.slots.every(({ member }) => member!.machine.store.revision === 2n));
+    });
+  },
+);
