@@ -9,9 +9,11 @@ import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
+import { ProcessWatch } from "./metrics/process-watch.ts";
 import { RestoredDirectory } from "./restore/restored-directory.ts";
 import { systemClock } from "./runtime/clock.ts";
 import { loadConfig } from "./runtime/load-config.ts";
+import { CHECK_EVERY_MS } from "./runtime/shortage-watch.ts";
 import { startReplica } from "./server.ts";
 import { systemFiles } from "./storage/system/system-files.ts";
 import { dialPeers } from "./transport/http2/dial-peers.ts";
@@ -258,4 +260,33 @@ test("a member of several warns after a restart with another client URL", async 
   const second = await start(url);
   onTestFinished(() => second.stop());
   await expect.poll(() => warnings, { timeout: 20_000 }).toMatchObject([{ url, listedUrl }]);
+});
+
+test("a running replica warns of too little memory", async () => {
+  const { after } = systemClock;
+  const spies = [
+    vi
+      .spyOn(systemClock, "after")
+      .mockImplementation((ms, call) => after(ms === CHECK_EVERY_MS ? 10 : ms, call)),
+    vi
+      .spyOn(ProcessWatch.prototype, "resources")
+      .mockReturnValue({ cpuWaitMs: 0, memoryBytes: 1, anonymousBytes: 0 }),
+  ];
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore();
+  });
+  const any = "127.0.0.1:0";
+  const listens = { clientListen: any, peerListen: any, metricsListen: any };
+  const ids: unknown[] = [];
+  const log = new ReplicaEvents({ level: "warn", write: (_, { msgId }) => ids.push(msgId) });
+  const replica = await startReplica(
+    loadConfig({ dataDir: path, ...listens, reserveBytes: 0 }, {}),
+    log,
+    () => {},
+  );
+  try {
+    await expect.poll(() => ids, { timeout: 20_000 }).toContain("memory.low");
+  } finally {
+    await replica.stop();
+  }
 });

@@ -11,7 +11,7 @@ import { Audit } from "./guard/audit.ts";
 import { GuardedReplica } from "./guard/guarded-replica.ts";
 import { Identities } from "./guard/identities.ts";
 import type { ListenAddress } from "./listen.ts";
-import { ProcessWatch } from "./metrics/process-watch.ts";
+import { ProcessWatch, type Resources } from "./metrics/process-watch.ts";
 import { Metrics } from "./metrics.ts";
 import { SESSION_MAX_ANSWERS } from "./mvcc/limits.ts";
 import { decodeConfiguration } from "./raft/confchange/codec.ts";
@@ -44,6 +44,7 @@ import { Liveness } from "./runtime/liveness.ts";
 import { ProblemWatch } from "./runtime/problem-watch.ts";
 import type { Replica } from "./runtime/replica.ts";
 import type { RpcLimits } from "./runtime/replica-api.ts";
+import { ShortageWatch } from "./runtime/shortage-watch.ts";
 import { type Serving, serveConsole } from "./serve-console.ts";
 import { layoutOf } from "./storage/layout.ts";
 import { openDataDirectory } from "./storage/open-data-directory.ts";
@@ -146,8 +147,7 @@ export async function startReplica(
   metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, tls, clock, transport }));
   probes.serve({ lifecycle, replica, transport }, guard.api);
   lifecycle.start(transport);
-  const problems = new ProblemWatch({ problems: () => replica.problems(), clock, log });
-  const tasks = [problems, joiner, leaderWithRoom, new ClientUrlCheck({ api: replica, clock, log })];
+  const tasks = [...createChecks(replica, disk, probes, log), joiner, leaderWithRoom];
   for (const task of tasks) task.start();
   const stopDiskChecks = checkDiskWithoutMember(lifecycle, disk);
   reportHidden(config, log);
@@ -170,6 +170,21 @@ export async function startReplica(
       await tracing?.stop();
     },
   };
+}
+
+/** The periodic checks that only write to the log. */
+function createChecks(
+  api: Replica,
+  disk: DiskWatch,
+  { resources }: Probes,
+  log: ReplicaEvents,
+): readonly { start(): void; stop(): void }[] {
+  const clock = systemClock;
+  return [
+    new ProblemWatch({ problems: () => api.problems(), clock, log }),
+    new ShortageWatch({ resources, storeBytes: () => disk.report.usedBytes, clock, log }),
+    new ClientUrlCheck({ api, clock, log }),
+  ];
 }
 
 /**
@@ -301,6 +316,7 @@ interface Probes {
   /** From now on the probes report the state of the replica, and `guard` knows the users. */
   serve(parts: Serving, guard: GuardedReplica): void;
   readonly console: Console;
+  readonly resources: () => Resources;
   readonly port: number;
   close(): Promise<void>;
 }
@@ -353,6 +369,7 @@ async function startProbes(
   liveness.start();
   return {
     console: served.console,
+    resources: () => watch.resources(),
     port: server.address.port,
     serve(parts, guardedBy) {
       serving = parts;

@@ -24,6 +24,8 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "replica.fatal": "process",
   "problem.raised": "problem",
   "problem.cleared": "problem",
+  "cpu.low": "problem",
+  "memory.low": "problem",
   "metrics.failed": null,
   "raft.role": "leader",
   "raft.term": null,

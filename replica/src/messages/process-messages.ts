@@ -186,6 +186,30 @@ export const processMessages = defineMessages({
       "The problem of an earlier `problem.raised` no longer exists. A problem that only changes, such as a certificate that expires and then has expired, is raised again in its new words instead.",
     action: NOTHING_TO_DO,
   },
+  "cpu.low": {
+    level: "warn",
+    text: "the process waits for a processor {percent} % of the time, which makes the disk and the network look slow",
+    fields: { percent: "of the last ten seconds" },
+    repeats: { everyMs: 60_000, by: [] },
+    meaning:
+      "A CPU limit throttles the replica, or other programs keep the processors busy. Only Linux reports this.",
+    action:
+      "If requests are slow or the leader changes: remove the CPU limit, raise `spec.resources.requests.cpu`, or move other programs away.",
+  },
+  "memory.low": {
+    level: "warn",
+    text: "the store ({storeMiB} MiB) and the process ({processMiB} MiB) exceed the memory of {memoryMiB} MiB, so requests may wait for the disk",
+    fields: {
+      storeMiB: "used pages of the store, with its history",
+      processMiB: "memory of the process without pages of files",
+      memoryMiB: "the memory limit, or the memory of the machine",
+    },
+    repeats: { everyMs: 3_600_000, by: [] },
+    meaning:
+      "The page cache can't hold the whole store. The replica does nothing else while it reads a missing page.",
+    action:
+      "If requests are slow: add memory, compact the history, or [lower the read-ahead](../guide/running.md#a-store-that-is-larger-than-memory).",
+  },
   "metrics.failed": {
     level: "error",
     text: "a request for {path} on the metrics port failed",

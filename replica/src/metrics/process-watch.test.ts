@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { Distribution } from "./instruments.ts";
-import { anonymousFrom, limitFrom, memoryLimitFiles, ProcessWatch } from "./process-watch.ts";
+import { anonymousFrom, cpuWaitFrom, limitFrom, memoryLimitFiles, ProcessWatch } from "./process-watch.ts";
 
 it("reads the limit of a control group, or that there is none", () => {
   expect(limitFrom("536870912\n")).toBe(512 * 1024 * 1024);
@@ -19,6 +19,11 @@ it("finds the memory limit of the process's control group, with version 1 and ve
 it("reads the resident memory that the kernel cannot reclaim", () => {
   expect(anonymousFrom("VmRSS:\t  200 kB\nRssAnon:\t  100 kB\nRssFile:\t  100 kB\n")).toBe(102_400);
   expect(anonymousFrom("VmRSS:\t  200 kB\n")).toBeUndefined();
+});
+
+it("reads how long the main thread has waited for a processor", () => {
+  expect(cpuWaitFrom("25000000 267000000 80\n")).toBe(267);
+  expect(cpuWaitFrom(undefined)).toBeUndefined();
 });
 
 it("reads the state of this process", () => {

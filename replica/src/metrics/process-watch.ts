@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 import type { ProcessReading } from "./reading.ts";
@@ -8,6 +9,15 @@ const intervalMs = 100;
 const MISSED_TICKS_MAX = 100;
 /** Without a limit, control groups of version 1 report about 2^63. */
 const noLimitBytes = 2 ** 60;
+
+/** What the system reports about this process. Only Linux has the values that may be undefined. */
+export interface Resources {
+  /** The total time in which the main thread could have run, but was throttled or found no free processor. */
+  readonly cpuWaitMs: number | undefined;
+  /** The limit of the control group or the memory of the machine, whichever is less. */
+  readonly memoryBytes: number;
+  readonly anonymousBytes: number | undefined;
+}
 
 /** Measures how long the event loop of this process is blocked, and reads its memory at each scrape. */
 export class ProcessWatch {
@@ -41,6 +51,15 @@ export class ProcessWatch {
       heapLimitBytes: getHeapStatistics().heap_size_limit,
       memoryLimitBytes: limitFrom(firstText(this.#limitFiles)),
       anonymousMemoryBytes: anonymousFrom(firstText(["/proc/self/status"])),
+    };
+  }
+
+  resources(): Resources {
+    const { memoryLimitBytes = Number.POSITIVE_INFINITY, anonymousMemoryBytes } = this.read();
+    return {
+      cpuWaitMs: cpuWaitFrom(firstText(["/proc/self/schedstat"])),
+      memoryBytes: Math.min(memoryLimitBytes, totalmem()),
+      anonymousBytes: anonymousMemoryBytes,
     };
   }
 
@@ -80,6 +99,11 @@ export function limitFrom(text: string | undefined): number | undefined {
 export function anonymousFrom(status: string | undefined): number | undefined {
   const kibibytes = /^RssAnon:\s+(\d+) kB$/m.exec(status ?? "")?.[1];
   return kibibytes === undefined ? undefined : Number(kibibytes) * 1024;
+}
+
+export function cpuWaitFrom(schedstat: string | undefined): number | undefined {
+  const nanoseconds = schedstat?.split(" ")[1];
+  return nanoseconds === undefined ? undefined : Number(nanoseconds) / 1e6;
 }
 
 function firstText(files: readonly string[]): string | undefined {

@@ -101,7 +101,7 @@ describe("what a replica is", () => {
     writing.mockReturnValue(systemClock.nowMs() - 60_000);
     expect(replica.readiness()).toEqual([]);
     const stalled = () => replica.status().problems.find((one) => one.includes("has not completed a write"));
-    expect(stalled()).toMatch(/stores nothing: look at the disk \(dmesg\)$/);
+    expect(stalled()).toMatch(/stores nothing: look at the disk \(dmesg\), unless its log has cpu.low/);
     waitsForFiles.mockReturnValue(true);
     expect(stalled()).toMatch(/stores nothing: too many files are open/);
     lifecycle.removedAt(5n);

@@ -195,7 +195,7 @@ export class Replica implements ReplicaApi, StateReads {
     const allowedMs = limits.stalledWriteTimeouts * config.electionTimeoutMs;
     const advice = this.#parts.waitsForFiles?.()
       ? "too many files are open. Raise the limit of open files, or lower --connections-max"
-      : FAILED_DISK_ADVICE;
+      : `${FAILED_DISK_ADVICE}, unless its log has cpu.low or memory.low`;
     return `this member ${problemPhrases.diskStalled} for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
   }
 
