@@ -122,6 +122,33 @@ it.each(commands)(
   },
 );
 
+/** The forms in which the command of a client reaches the log. */
+function formsOf(operation: WriteOperation): Record<string, WriteOperation> {
+  const forms = {
+    "in a session": { ...operation, request: options.request[0].request },
+    "of a user": { ...operation, caller: options.caller[0].caller },
+  };
+  if (operation.type !== "put" && operation.type !== "delete" && operation.type !== "txn") return forms;
+  const txn = { type: "txn", compares: [], success: [], failure: [] } as const;
+  return {
+    ...forms,
+    "in the success steps of a transaction": { ...txn, success: [operation] },
+    "in the failure steps of a transaction": { ...txn, failure: [operation] },
+    ...(operation.type === "put" && { "with a lease": { ...operation, lease: 1n } }),
+  };
+}
+
+it("an older feature of a command does not hide the cluster version of a newer one", () => {
+  const tooEarly = commands.flatMap(({ name, operation, version }) =>
+    Object.entries(formsOf(operation))
+      .filter(([, form]) => isKnownToAll([form], version - 1))
+      .map(([how]) => `${name} ${how}`),
+  );
+  const advice =
+    "An older replica ends at these commands. In replica/src/apply/operation-version.ts, look for the newest feature first, also in the steps of a transaction";
+  expect(tooEarly, advice).toEqual([]);
+});
+
 // Names are stored by their position in a list. These are the last ones of cluster version 3, so an insertion moves them.
 it.each<[WriteResult, string]>([
   [{ type: "access", accessRevision: 1 }, "0d01"],
