@@ -20,6 +20,9 @@ const SECTION_MAX_RECORDS = 1000;
 /** Changes are sent when there are this many bytes. */
 const PART_BYTES = 256 * 1024;
 
+/** A full copy may skip replaced changes for minutes. Callers and proxies would take that silence for a failure. */
+const SILENCE_MAX_MS = 5000;
+
 export type BackupPart =
   | {
       readonly type: "begin";
@@ -30,6 +33,7 @@ export type BackupPart =
     }
   | { readonly type: "section"; readonly kind: number; readonly data: Uint8Array }
   | { readonly type: "changes"; readonly data: Uint8Array }
+  | { readonly type: "keep-alive" }
   | { readonly type: "end"; readonly changes: number };
 
 interface BackupRequest {
@@ -116,6 +120,7 @@ function* leases({ leases: held }: StateReads): Generator<BackupPart> {
 
 async function* changes(cursor: HistoryCursor, pace: Pace, signal: AbortSignal): AsyncGenerator<BackupPart> {
   const packer = new ChangePacker(2 * PART_BYTES);
+  let sentMs = performance.now();
   for (let isMore = true; isMore; ) {
     // An abort closes the cursor.
     signal.throwIfAborted();
@@ -124,7 +129,9 @@ async function* changes(cursor: HistoryCursor, pace: Pace, signal: AbortSignal):
     );
     const data = packer.length >= PART_BYTES || (!isMore && packer.length > 0) ? packer.take() : undefined;
     await pace.rest(signal);
-    if (data !== undefined) yield { type: "changes", data };
+    if (data === undefined && performance.now() - sentMs < SILENCE_MAX_MS) continue;
+    yield data === undefined ? { type: "keep-alive" } : { type: "changes", data };
+    sentMs = performance.now();
   }
   yield { type: "end", changes: packer.count };
 }

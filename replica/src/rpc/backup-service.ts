@@ -81,6 +81,8 @@ function messageFrom(part: BackupPart, afterRevision: bigint): ReadBackupRespons
     }
     case "changes":
       return { case: "changes", value: part.data };
+    case "keep-alive":
+      return { case: undefined };
     case "end":
       return { case: "end", value: { $typeName: "rstore.v1.BackupEnd", changes: BigInt(part.changes) } };
   }

@@ -23,6 +23,8 @@ export interface CreateOptions extends WriterOptions {
   readonly signal: AbortSignal;
   /** Called after each part with the bytes that were written. */
   readonly progress?: (bytes: number) => void;
+  /** Called while the member reads on, but has no changes to send yet. */
+  readonly onKeepAlive?: () => void;
   /** Called when a member begins to answer, with a note if its state may be stale. By default `say` gets the note. */
   readonly answered?: (note: string | undefined) => void;
   /** Called with what the user should know. */
@@ -152,6 +154,9 @@ export async function writeBackup(
         case "changes":
           await backup!.writer.changes(part.value);
           options.progress?.(backup!.writer.bytes);
+          break;
+        case undefined:
+          options.onKeepAlive?.();
           break;
         case "end": {
           const { writer, sink, entry } = backup!;

@@ -9,6 +9,7 @@ import { Follower } from "./follow.ts";
 import { FollowState } from "./follow-state.ts";
 import { BackupWriter } from "./format/backup-writer.ts";
 import { planRestore } from "./plan-restore.ts";
+import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -28,6 +29,8 @@ class Source {
   /** Full copies wait for this. */
   copies: Promise<void> = Promise.resolve();
   copiesBegun = 0;
+  /** The number of responses without a part in each full copy. */
+  keepAlives = 0;
   /** Whether answers end without their last part. */
   isCutOff = false;
 
@@ -49,6 +52,7 @@ class Source {
     if (afterRevision === 0n) {
       this.copiesBegun++;
       await this.copies;
+      for (let sent = 0; sent < this.keepAlives; sent++) yield message({});
     }
     const packer = new ChangePacker(100);
     if (revision > Number(afterRevision)) {
@@ -537,6 +541,19 @@ it("a target that does not answer is reported until the backup continues", async
   expect(state.report.problem).toBeUndefined();
   answer();
   await eventually(() => expect(state.report).toMatchObject({ revision: 10, problem: undefined }));
+});
+
+it.each([
+  ["is progress if increments wait for it", undefined, true],
+  ["does not hide a stall of the increments beside it", 0, false],
+])("a full copy that skips history %s", async (_, fullMs, counts) => {
+  const progressed = vi.spyOn(StallTimer.prototype, "progressed");
+  onTestFinished(() => progressed.mockRestore());
+  const source = new Source();
+  source.keepAlives = 100;
+  const { target } = await follow(source, 86_400_000, fullMs, { everyMs: 86_400_000 });
+  await eventually(() => expect(target.names).toContain("0-10"));
+  expect(progressed.mock.calls.length >= source.keepAlives).toBe(counts);
 });
 
 it("increments and full copies that fail for different reasons are each reported once", async () => {

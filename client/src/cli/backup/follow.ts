@@ -72,6 +72,7 @@ export class Follower {
   /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
   readonly #reportedMs = new Map<string, number>();
   readonly #stall: StallTimer;
+  #isWaitingForCopy = false;
 
   constructor(client: Client, target: BackupTarget, options: FollowOptions) {
     this.#client = client;
@@ -88,6 +89,10 @@ export class Follower {
       progress: (bytes) => {
         this.#stall.progressed();
         progress?.(bytes);
+      },
+      onKeepAlive: () => {
+        // A copy that writes nothing must not hide an increment that hangs beside it.
+        if (this.#isWaitingForCopy) this.#stall.progressed();
       },
     };
   }
@@ -176,15 +181,22 @@ export class Follower {
   }
 
   async #step(): Promise<void> {
-    if (this.#last === undefined || this.#hasGap) return this.#copy();
+    if (this.#last === undefined || this.#hasGap) return this.#waitForCopy();
     const begunMs = Date.now();
     const { options, reached } = this.#attempt(this.#last);
     const entry = await this.#increment(this.#last, options);
-    if (entry === undefined) return this.#copy();
+    if (entry === undefined) return this.#waitForCopy();
     if (entry === "quiet") return reached(this.#last, begunMs);
     this.#last = entry;
     reached(entry, entry.timeMs);
     await this.#options.created(entry);
+  }
+
+  #waitForCopy(): Promise<void> {
+    this.#isWaitingForCopy = true;
+    return this.#copy().finally(() => {
+      this.#isWaitingForCopy = false;
+    });
   }
 
   #attempt(after: BackupEntry | undefined): Attempt {

@@ -55,6 +55,8 @@ export declare const ReadBackupRequestSchema: GenMessage<ReadBackupRequest>;
  */
 export declare type ReadBackupResponse = Message<"rstore.v1.ReadBackupResponse"> & {
   /**
+   * A response without a part shows that the member is still reading, such as history that a full copy leaves out.
+   *
    * @generated from oneof rstore.v1.ReadBackupResponse.part
    */
   part: {
