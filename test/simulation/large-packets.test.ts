@@ -2,10 +2,9 @@ import { expect, test } from "vitest";
 import { calmShape, followerOf, leaderOf, putOf, runUntil, withCluster } from "./calm-cluster.ts";
 import type { ReplicaCluster } from "./cluster/replica-cluster.ts";
 
-function putLarge(cluster: ReplicaCluster): void {
-  const { replica, clock } = leaderOf(cluster);
+function putLarge(cluster: ReplicaCluster, { replica, clock } = leaderOf(cluster)): void {
   cluster.world.at(0, () => {
-    const options = { deadlineMs: clock!.nowMs() + 5000, forward: false };
+    const options = { deadlineMs: clock!.nowMs() + 5000, forward: true };
     replica!.write([putOf("key", Buffer.alloc(5000))], options).catch(() => {});
   });
 }
@@ -30,3 +29,21 @@ test.each([3, 5])(
     });
   },
 );
+
+test("another member leads if large packets don't reach the leader (A19)", async () => {
+  await withCluster(calmShape(3), (cluster) => {
+    const faulty = leaderOf(cluster);
+    for (const slot of cluster.slots.filter((slot) => slot !== faulty)) {
+      cluster.network.setLinkWeather(slot.index, faulty.index, {
+        ...cluster.shape.network,
+        packetMaxBytes: 1400,
+      });
+      putLarge(cluster, slot);
+    }
+    runUntil(cluster, () => cluster.leaders().some((leader) => leader !== faulty));
+    const { store } = leaderOf(cluster).member!.machine;
+    expect(store.revision).toBe(1n);
+    putLarge(cluster);
+    runUntil(cluster, () => store.revision === 2n);
+  });
+});

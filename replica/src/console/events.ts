@@ -33,6 +33,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "raft.configuration": "configuration",
   "raft.handover": "leader",
   "raft.resigned": "leader",
+  "raft.unreached": "leader",
   "raft.failed": "process",
   "snapshot.made": "snapshot",
   "snapshot.refused": "snapshot",

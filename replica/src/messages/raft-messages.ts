@@ -50,7 +50,8 @@ export const raftMessages = defineMessages({
       done: "whether it is the leader now",
       tookMs: "until the transfer succeeded or was aborted",
     },
-    meaning: "The leader stops, or its disk is full or stalled, so another member should lead.",
+    meaning:
+      "The leader stops, its disk is full or stalled, or writes don't reach it, so another member should lead.",
     action: "None. If done is false, an election follows.",
   },
   "raft.resigned": {
@@ -62,6 +63,15 @@ export const raftMessages = defineMessages({
       "Entries have a connection of their own, which has stalled or can't be opened. No write was committed meanwhile. The others elect a leader.",
     action:
       "Check whether this host's network drops large packets (MTU) or new connections, or is overloaded. Until it is repaired, send clients to the other members.",
+  },
+  "raft.unreached": {
+    level: "warn",
+    text: "the writes that a majority forwards to this leader don't arrive: another member should lead",
+    fields: {},
+    repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
+    meaning:
+      "Within five minutes, most voters gave up their connection for writes, while their small messages arrived.",
+    action: "As for `raft.resigned`.",
   },
   "raft.failed": {
     level: "error",

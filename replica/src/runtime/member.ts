@@ -316,13 +316,13 @@ export class Member {
     return met;
   }
 
-  /** As leader: transfers leadership to another voter within an election timeout. */
-  async handOver(): Promise<void> {
+  /** As leader: transfers leadership to the given or the best voter within an election timeout. */
+  async handOver(to?: MemberId): Promise<void> {
     const { clock, config, log } = this.#parts;
     if (!this.isLeader) return;
     const beganMs = clock.nowMs();
     const successor = await this.onLoop(() => {
-      const chosen = this.node.bestSuccessor();
+      const chosen = to ?? this.node.bestSuccessor();
       return this.node.transferLeadership(chosen).ok ? chosen : undefined;
     }).catch(() => undefined);
     if (successor === undefined) return;

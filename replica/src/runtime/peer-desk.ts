@@ -25,6 +25,7 @@ import { ReplicaError } from "./replica-api.ts";
 import { namesOf, REQUESTS_NAMED_MAX, type RequestContext } from "./request-context.ts";
 import type { RequestIntake } from "./request-intake.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
+import { StalledForwards } from "./stalled-forwards.ts";
 import type { Whereabouts } from "./whereabouts.ts";
 
 const FORWARD_METHOD = "rstore.peer.v1.PeerService/Forward";
@@ -47,6 +48,8 @@ export class PeerDesk implements PeerHandler {
   readonly #lifecycle: Lifecycle;
   readonly #whereabouts: Whereabouts;
   readonly #moved: MovedPeers;
+  readonly #stalls = new StalledForwards();
+  readonly #clock: Clock;
   readonly #startedMs: bigint;
   readonly #log: Logger;
   readonly #intake: RequestIntake;
@@ -62,6 +65,7 @@ export class PeerDesk implements PeerHandler {
     this.#lifecycle = lifecycle;
     this.#whereabouts = whereabouts;
     this.#moved = new MovedPeers({ ...parts, member: () => lifecycle.member });
+    this.#clock = parts.clock;
     this.#log = log;
     this.#intake = intake;
     this.#diskRefusals = diskRefusals;
@@ -168,6 +172,15 @@ export class PeerDesk implements PeerHandler {
     this.#lifecycle.versions.disconnected(peer);
     const member = this.#lifecycle.member;
     member?.loop.run(() => member.node.peerDisconnected(peer));
+  }
+
+  stalled(peer: MemberId): void {
+    const member = this.#lifecycle.member;
+    if (member?.isLeader !== true) return;
+    const { voters } = member.node.configuration.configuration;
+    if (!this.#stalls.add(peer, voters, this.#clock.nowMs())) return;
+    this.#log.record("raft.unreached", {});
+    void member.handOver(peer);
   }
 
   reached(peer: MemberId, peerUrl: string): void {

@@ -154,6 +154,8 @@ export class RecordingHandler implements PeerHandler {
     this.disconnects.push(peer);
   }
 
+  stalled(_peer: MemberId): void {}
+
   unreachable(peer: MemberId): void {
     this.unreachables.push(peer);
   }

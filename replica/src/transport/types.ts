@@ -95,6 +95,8 @@ export interface PeerHandler {
   welcomed(peer: MemberId, support: VersionSupport): string | undefined;
   /** The peer reset or closed its connection. */
   disconnected(peer: MemberId): void;
+  /** A peer's writes or appends did not arrive for a long time, although its small messages did. */
+  stalled(peer: MemberId): void;
   /** Messages to a peer were dropped: there was no connection, or the queue was full. */
   unreachable(peer: MemberId): void;
   /** A peer welcomed this member at this address: the configured one, or one from its hello. */
