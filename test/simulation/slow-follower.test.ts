@@ -64,15 +64,14 @@ test("a follower catches up although more is written during its snapshot than th
   });
 });
 
-test("a follower whose link is too slow for the writes is not ready until it has caught up", async () => {
+test("a follower whose link is too slow for the writes is not ready until it has caught up, even if nobody reads from it", async () => {
   await withCluster(calmShape(3), (cluster) => {
     const follower = followerOf(cluster);
-    const { readiness, reads } = follower.member!;
+    const { readiness } = follower.member!;
     runUntil(cluster, () => readiness.isCaughtUp);
     limitLink(cluster, follower, 0.4);
     const stop = keepWriting(cluster);
     runUntil(cluster, () => revisionAt(leaderOf(cluster)) > 60n);
-    void reads.add(Number.POSITIVE_INFINITY, () => {});
     runUntil(cluster, () => !readiness.isCaughtUp);
     expect(readiness.problems("long")).toEqual([expect.stringContaining("too slow for the writes")]);
     stop();

@@ -412,6 +412,7 @@ export class Member {
     this.readiness.leaderIs(this.#leaderContact);
     this.readiness.logEndsAt(this.node.log.lastIndex);
     this.readiness.confirm();
+    if (!this.isLeader) this.readiness.probe(nowMs);
     this.#waiters.check(nowMs);
     this.proposals.dropOlderTerms(this.machine.appliedIndex, this.machine.applier.appliedTerm);
     this.writes.turnEnded(nowMs);

@@ -33,10 +33,12 @@ export class Readiness {
   #leader: LeaderContact = "unknown";
   /** Undefined while this member leads, or can send to its leader. */
   #cutOffSinceMs: number | undefined;
+  #probedMs: number;
 
   constructor(parts: ReadinessParts) {
     this.#parts = parts;
     this.#cutOffSinceMs = parts.clock.nowMs();
+    this.#probedMs = this.#cutOffSinceMs;
   }
 
   get isCaughtUp(): boolean {
@@ -76,6 +78,19 @@ export class Readiness {
     if (reads.waitForEntriesMs(lastIndex) < limits.lagTimeouts * electionTimeoutMs) return;
     this.#caughtUp = "no";
     this.#behindSince = "lag";
+  }
+
+  /**
+   * Follower: reads now and then, because heartbeats don't show how far the leader is. Otherwise a member that serves only
+   * watches would not notice that it has fallen behind.
+   */
+  probe(nowMs: number): void {
+    const { reads, limits, electionTimeoutMs } = this.#parts;
+    if (!this.isCaughtUp || this.#leader !== "reachable") return;
+    if (nowMs - this.#probedMs < limits.lagTimeouts * electionTimeoutMs) return;
+    this.#probedMs = nowMs;
+    // Only the index of its round matters, which outlasts the read.
+    reads.add(nowMs + electionTimeoutMs, () => {}).catch(() => {});
   }
 
   leaderIs(contact: LeaderContact): void {

@@ -250,7 +250,7 @@ export const consensusCounted = {
   },
   readRounds: {
     name: "rstore_raft_read_index_rounds_total",
-    help: "Read-index requests of this member; reads that wait at the same time share one.",
+    help: "Read-index requests of this member; reads that wait at the same time share one. A follower also sends one every five election timeouts.",
     type: "counter",
   },
   readFailures: {
