@@ -70,7 +70,7 @@ export const raftMessages = defineMessages({
     fields: {},
     repeats: { everyMs: HALF_A_MINUTE_MS, by: [] },
     meaning:
-      "Within five minutes, most voters gave up their connection for writes, while their small messages arrived.",
+      "Within five minutes, the connections for the writes of most voters stalled, while these voters answered heartbeats.",
     action: "As for `raft.resigned`.",
   },
   "raft.failed": {

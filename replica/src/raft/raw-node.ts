@@ -175,9 +175,15 @@ export class RawNode {
   /** An append to the peer was probably lost: probe for its last matching entry before sending more. */
   peerUnreachable(peer: MemberId): void {
     const progress = this.#raft.tracker.find(peer);
+    if (progress?.state === "replicate") progress.becomeProbe();
+  }
+
+  /** The connection for appends to the peer has stalled or can't be opened, although that for heartbeats works. */
+  peerBlocked(peer: MemberId): void {
+    const progress = this.#raft.tracker.find(peer);
     if (progress === undefined) return;
-    progress.appendsLostTick ??= this.#raft.nowTick;
-    if (progress.state === "replicate") progress.becomeProbe();
+    progress.blockedTick ??= this.#raft.nowTick;
+    this.peerUnreachable(peer);
   }
 
   /** Leader: sends the commit index to the member at once, because callers there wait for it. */
@@ -189,7 +195,7 @@ export class RawNode {
   /** The snapshot of an InstallSnapshot was delivered to the peer, or its delivery failed. */
   snapshotSent(peer: MemberId, ok: boolean): void {
     const progress = this.#raft.tracker.find(peer);
-    if (progress !== undefined) snapshotSent(progress, ok, this.#raft.nowTick);
+    if (progress !== undefined) snapshotSent(progress, ok);
   }
 
   /** Starts a pre-vote now: for a cluster of one, and for tests. Does nothing without a vote. */

@@ -9,11 +9,11 @@ function leaderOf(others: readonly MemberId[]): SoloMember {
   return member;
 }
 
-/** The leader appends an entry, and its appends to the members in `lost` are reported as lost. */
+/** The leader appends an entry, and its connections to the members in `lost` are blocked. */
 function write(member: SoloMember, lost: readonly MemberId[]): void {
   member.node.propose(Buffer.from("x"));
   member.drain();
-  for (const id of lost) member.node.peerUnreachable(id);
+  for (const id of lost) member.node.peerBlocked(id);
 }
 
 /** Lets election timeouts pass in which the members in `active` answer only heartbeats. Returns the messages that were sent. */
@@ -54,7 +54,7 @@ test.each([
 
 test("a leader stays while no entry waits, and serves reads", () => {
   const member = leaderOf([2n, 3n]);
-  for (const id of [2n, 3n]) member.node.peerUnreachable(id);
+  for (const id of [2n, 3n]) member.node.peerBlocked(id);
   pass(member, 10, [2n, 3n]);
   expect(member.node.role).toBe("leader");
 });
@@ -84,25 +84,24 @@ test("if the members beyond the faulty link are no quorum, the voter with the lo
   ]);
 });
 
-test.each([
-  [[], 0],
-  [[false, true], 0],
-  [[false], 1],
-])(
-  "a leader waits for a member that needs a snapshot, unless the last transfer has failed: %j",
-  (transfers, resignations) => {
-    const member = leaderOf([2n, 3n]);
-    write(member, []);
-    member.acknowledge(2n, 3n);
-    member.storage.setApplied(3n, member.node.configuration);
-    member.storage.createSnapshot();
-    member.storage.compact(3n);
-    write(member, [2n, 3n]);
-    for (const ok of transfers) {
-      pass(member, 1, [2n, 3n]);
-      member.node.snapshotSent(3n, ok);
-    }
-    pass(member, 10, [2n, 3n]);
-    expect(member.node.resignations).toBe(resignations);
-  },
-);
+test("a leader waits for slow disks after its connections were reset", () => {
+  const member = leaderOf([2n, 3n]);
+  write(member, []);
+  for (const id of [2n, 3n]) member.node.peerUnreachable(id);
+  pass(member, 10, [2n, 3n]);
+  expect(member.node.role).toBe("leader");
+});
+
+test("a leader waits for a member that needs a snapshot, even if a transfer has failed", () => {
+  const member = leaderOf([2n, 3n]);
+  write(member, []);
+  member.acknowledge(2n, 3n);
+  member.storage.setApplied(3n, member.node.configuration);
+  member.storage.createSnapshot();
+  member.storage.compact(3n);
+  write(member, [2n, 3n]);
+  pass(member, 1, [2n, 3n]);
+  member.node.snapshotSent(3n, false);
+  pass(member, 10, [2n, 3n]);
+  expect(member.node.role).toBe("leader");
+});

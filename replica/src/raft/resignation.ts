@@ -10,18 +10,18 @@ const BLOCKED_TIMEOUTS = 5;
  * Leader, on every heartbeat tick: steps down if its heartbeats reach a quorum and its appends don't, as behind a link that drops
  * large packets. Check-quorum does not notice this, and a transfer would wait for the target's log (A19). Returns whether it did.
  *
- * Only appends and snapshots that were reported as lost count. If members are merely slow, another leader would be no faster, and its
+ * Only members whose connection was reported as blocked count. If their disks are slow, another leader would be no faster, and its
  * election would stop reads, too.
  */
 export function maybeResign(raft: Raft): boolean {
   const { log, tracker, options, nowTick } = raft;
   for (const progress of tracker.peers) {
-    const awaitsSnapshot = progress.needsSnapshot(log.firstIndex) && !progress.hasSnapshotFailed;
-    if (awaitsSnapshot || !raft.isActive(progress.id)) progress.forgetLosses();
+    // Another leader would have to begin the snapshot again.
+    const needsSnapshot = progress.needsSnapshot(log.firstIndex);
+    if (needsSnapshot || !raft.isActive(progress.id)) progress.blockedTick = undefined;
   }
   const isBlocked = (id: MemberId): boolean =>
-    nowTick - (tracker.member(id)?.appendsLostTick ?? nowTick) >=
-    BLOCKED_TIMEOUTS * options.electionTimeoutTicks;
+    nowTick - (tracker.member(id)?.blockedTick ?? nowTick) >= BLOCKED_TIMEOUTS * options.electionTimeoutTicks;
   if (log.committed === log.lastIndex || hasActiveQuorum(raft, isBlocked)) return false;
   // The others need a quorum of their own, because this member votes for no shorter log.
   if (!hasActiveQuorum(raft, (id) => id === raft.id)) return false;

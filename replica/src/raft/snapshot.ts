@@ -22,15 +22,9 @@ export function maybeSendSnapshot(raft: Raft, progress: Progress): boolean {
 }
 
 /** Leader: the snapshot was delivered, or its delivery failed. */
-export function snapshotSent(progress: Progress, ok: boolean, nowTick: number): void {
+export function snapshotSent(progress: Progress, ok: boolean): void {
   if (progress.state !== "snapshot") return;
-  if (ok) {
-    progress.forgetLosses();
-  } else {
-    progress.pendingSnapshotIndex = 0n;
-    progress.hasSnapshotFailed = true;
-    progress.appendsLostTick ??= nowTick;
-  }
+  if (!ok) progress.pendingSnapshotIndex = 0n;
   progress.becomeProbe();
   // After a delivery, the follower's acknowledgement follows. After a failure, wait until it answers a heartbeat.
   progress.paused = true;

@@ -32,7 +32,7 @@ export const stepLeader: StepTable = {
     const progress = raft.tracker.find(message.from);
     if (progress === undefined) return;
     progress.lastHeardTick = raft.nowTick;
-    progress.forgetLosses();
+    progress.blockedTick = undefined;
     handleAppendEntriesResponse(raft, progress, message);
     maybeTimeoutNow(raft, progress);
   },

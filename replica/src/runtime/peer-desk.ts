@@ -174,9 +174,14 @@ export class PeerDesk implements PeerHandler {
     member?.loop.run(() => member.node.peerDisconnected(peer));
   }
 
+  blocked(peer: MemberId): void {
+    const member = this.#lifecycle.member;
+    member?.loop.run(() => member.node.peerBlocked(peer));
+  }
+
   stalled(peer: MemberId): void {
     const member = this.#lifecycle.member;
-    if (member?.isLeader !== true) return;
+    if (member?.progressOf(peer)?.recentActive !== true) return;
     const { voters } = member.node.configuration.configuration;
     if (!this.#stalls.add(peer, voters, this.#clock.nowMs())) return;
     this.#log.record("raft.unreached", {});

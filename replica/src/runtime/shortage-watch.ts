@@ -48,7 +48,8 @@ export class ShortageWatch {
 
   #checkCpu(before: Resources, now: Resources, elapsedMs: number): void {
     if (before.cpuWaitMs === undefined || now.cpuWaitMs === undefined) return;
-    const share = (now.cpuWaitMs - before.cpuWaitMs) / elapsedMs;
+    // The kernel adds a wait when it ends, so it may have begun before this period.
+    const share = Math.min(1, (now.cpuWaitMs - before.cpuWaitMs) / elapsedMs);
     if (share > WAITING_MAX_SHARE) this.#parts.log.record("cpu.low", { percent: Math.round(share * 100) });
   }
 

@@ -4,6 +4,7 @@ import type { MemberId, Message } from "../raft/types.ts";
 import type { TransportClock } from "./clock.ts";
 import type { Frame } from "./frame-codec.ts";
 import { welcomeOf } from "./hello-codec.ts";
+import { KeepAlive } from "./keep-alive.ts";
 import type { PeerLimits } from "./limits.ts";
 import type { AcceptedChannel, ChannelReader, Connection } from "./network.types.ts";
 import { refuseSecondProcess } from "./other-process.ts";
@@ -24,6 +25,9 @@ export interface InboundParts {
 
 /** A stream may send no more than its hello before it is admitted. */
 export const HELLO_MAX_BYTES = 16 * 1024;
+
+/** The silence of a bulk connection is reported after this share of the time at which the peer gives it up. */
+const SILENCE_SHARE = 2 / 3;
 
 /** Throws PeerError "refused" if the caller's certificate is not that of the member in the hello. */
 export function assertCertified(
@@ -189,6 +193,24 @@ export class InboundStream implements ChannelReader<StreamOpening | Frame> {
     };
     this.#token = links.opened(this.#link);
     channel.write(welcomeOf(handler.hello(hello.from)));
+    if (kind === "bulk" && !this.#ended) this.#cancelTimer = this.#reportSilence(hello.from);
+  }
+
+  /** Reports each long silence once. Returns the function that stops it. */
+  #reportSilence(peer: MemberId): () => void {
+    const { clock, handler, limits } = this.#parts;
+    const limitMs = limits.stallTimeoutMs * SILENCE_SHARE;
+    let isReported = false;
+    return new KeepAlive(clock, limitMs).watch(this.#channel.connection, {
+      limitMs,
+      answered: () => {
+        isReported = false;
+      },
+      dead: () => {
+        if (!isReported) handler.stalled(peer);
+        isReported = true;
+      },
+    });
   }
 
   /** Returns true on the first call. */

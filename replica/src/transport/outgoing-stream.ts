@@ -42,7 +42,7 @@ export interface OutgoingStreamOptions {
   /** Called when the peer has welcomed the stream. */
   readonly opened: () => void;
   /** Called when the stream has ended. It is dialled again. */
-  readonly ended: (wasOpen: boolean) => void;
+  readonly ended: (wasOpen: boolean, error: PeerError) => void;
   /** Whether forwarded calls on the same connection wait for their responses. */
   readonly hasCalls: () => boolean;
   /** Whether to log `peer.unreachable` after many failed attempts to connect. */
@@ -52,6 +52,8 @@ export interface OutgoingStreamOptions {
 /** A response on a stream is never larger. */
 const ANSWER_MAX_BYTES = 64 * 1024;
 
+/** A stream counts as failing after this many failed attempts in a row, which take some seconds. */
+const FAILURES_UNTIL_FAILING = 10;
 /** A warning follows this many failed attempts in a row. With the default backoff they take about 10 s. */
 const FAILURES_UNTIL_WARNING = 20;
 /** With the default backoff this many attempts take at least 40 s. The log would drop an earlier warning as a repetition. */
@@ -112,6 +114,10 @@ export class OutgoingStream {
 
   get isOpen(): boolean {
     return this.#attempt?.token !== undefined;
+  }
+
+  get isFailing(): boolean {
+    return this.#failures >= FAILURES_UNTIL_FAILING;
   }
 
   get roundTripMs(): number | undefined {
@@ -279,6 +285,7 @@ export class OutgoingStream {
     const { connection, address: peerUrl } = attempt;
     attempt.token = links.established(peer);
     attempt.openedMs = clock.nowMs();
+    this.#failures = 0;
     attempt.stopTimers();
     const process = { incarnation, startedMs };
     const ended = links.reached(peer, { process, peerUrl, ping: () => isAnswered(connection) });
@@ -323,7 +330,7 @@ export class OutgoingStream {
     // Messages that were written to an open stream may also be lost.
     if (attempt.token !== undefined || dropped > 0) handler.unreachable(peer);
     this.#dropped = false;
-    this.#options.ended(attempt.token !== undefined);
+    this.#options.ended(attempt.token !== undefined, error);
   }
 
   /**

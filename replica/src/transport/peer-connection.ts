@@ -46,7 +46,9 @@ export class PeerConnection {
       address: () => this.currentUrl,
       hosts: () => this.hosts,
       opened: () => {},
-      ended: () => {},
+      ended: (wasOpen, { code }) => {
+        if (wasOpen ? code === "timeout" : this.#bulk.isFailing) handler.blocked(peer);
+      },
       hasCalls: () => this.#forwards > 0,
       warnsOfOutage: () => false,
     });
@@ -83,7 +85,7 @@ export class PeerConnection {
   }
 
   get isOpen(): boolean {
-    return this.#control.isOpen;
+    return this.#control.isOpen && !this.#bulk.isFailing;
   }
 
   /** The hosts of all addresses at which the peer is known. */

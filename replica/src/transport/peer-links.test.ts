@@ -8,9 +8,7 @@ function setUp() {
   const disconnects: MemberId[] = [];
   const closed: string[] = [];
   const starts: MemberId[] = [];
-  const stalls: MemberId[] = [];
   const links = new PeerLinks({
-    stalled: (peer) => stalls.push(peer),
     disconnected: (peer) => disconnects.push(peer),
     started: (peer) => starts.push(peer),
   });
@@ -21,7 +19,7 @@ function setUp() {
     ping: async () => true,
     close: () => closed.push(`${kind} ${incarnation}`),
   });
-  return { links, disconnects, starts, stalls, closed, inbound };
+  return { links, disconnects, starts, closed, inbound };
 }
 
 function hello(incarnation: bigint): PeerHello {
@@ -45,18 +43,6 @@ test("a start is reported once, so that members whose streams fail don't dial ea
   expect(starts).toEqual([2n]);
   links.opened(inbound("control", 2n));
   expect(starts).toEqual([2n, 2n]);
-});
-
-test("a stall is reported if a peer replaces only its bulk stream, whose end has not arrived", () => {
-  const { links, stalls, inbound } = setUp();
-  for (const kind of ["control", "bulk", "control"] as const) links.opened(inbound(kind));
-  const ended = inbound("bulk");
-  links.opened(ended);
-  links.closed(ended);
-  links.opened(inbound("bulk"));
-  expect(stalls).toEqual([]);
-  links.opened(inbound("bulk"));
-  expect(stalls).toEqual([2n]);
 });
 
 describe("losses", () => {

@@ -44,8 +44,6 @@ interface PeerRecord {
   /** The highest admitted incarnation. */
   incarnation: bigint;
   readonly inbound: Map<InboundLink["kind"], InboundLink>;
-  /** The kind of the last admitted stream. */
-  lastKind: InboundLink["kind"] | undefined;
   readonly outgoing: Set<ProcessLink>;
   heardAt: readonly string[];
   /** Where to look for a peer that has sent no hello. */
@@ -58,7 +56,7 @@ interface PeerRecord {
   refused: { readonly process: PeerProcess; readonly atMs: number } | undefined;
 }
 
-interface LinkReports extends Pick<PeerHandler, "disconnected" | "stalled"> {
+interface LinkReports extends Pick<PeerHandler, "disconnected"> {
   /** A newer incarnation of the peer has opened its first stream. */
   started(peer: MemberId): void;
 }
@@ -202,9 +200,6 @@ export class PeerLinks {
     }
     const same = record.inbound.get(link.kind);
     if (same !== undefined) this.#end(record, same, "the peer opened another");
-    // The peer has given up only its bulk connection, and not even the end of that one has arrived.
-    if (same?.kind === "bulk" && record.lastKind === "bulk") this.#handler.stalled(from);
-    record.lastKind = link.kind;
     const hasStarted = incarnation > record.incarnation;
     record.incarnation = incarnation;
     record.heardAt = addressesHeard(link.hello, link.remoteAddress);
@@ -239,7 +234,6 @@ export class PeerLinks {
         losses: 0,
         incarnation: 0n,
         inbound: new Map(),
-        lastKind: undefined,
         outgoing: new Set(),
         heardAt: [],
         soughtAt: [],

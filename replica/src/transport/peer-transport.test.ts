@@ -428,3 +428,28 @@ test("after three members have rotated their addresses, one that starts late is 
   await linked(three, two);
   await linked(three, await network.member(1n, { port }));
 });
+
+test("a peer is blocked and disconnected while only the control stream can be opened, but not after a reset", async () => {
+  let refuses = false;
+  const sockets: net.Socket[] = [];
+  const dial: typeof dialTcp = (...args) => {
+    const socket = dialTcp(...args);
+    if (refuses) queueMicrotask(() => socket.destroy());
+    sockets.push(socket);
+    return socket;
+  };
+  const limits = { backoffMaxMs: 20, deadPeerMs: 30_000 };
+  const [one, two] = [await network.member(1n, { limits, dial }), await network.member(2n)];
+  await connect(one, two);
+  const resetBulk = () => sockets.at(-1)!.destroy();
+  resetBulk();
+  await until("the loss", () => one.handler.disconnects.length > 0);
+  await linked(one, two);
+  expect(one.handler.blocks).toEqual([]);
+  refuses = true;
+  resetBulk();
+  await until("the report", () => one.handler.blocks.length > 0);
+  expect(one.transport.isDisconnected(2n)).toBe(true);
+  refuses = false;
+  await until("the connection", () => !one.transport.isDisconnected(2n));
+});

@@ -59,7 +59,6 @@ class Transport implements LinkedPeerTransport {
   constructor({ handler, clock, random, limits, logger, dial }: PeerTransportOptions) {
     this.links = new PeerLinks({
       disconnected: (peer) => handler.disconnected(peer),
-      stalled: (peer) => handler.stalled(peer),
       started: (peer) => this.#connections.get(peer)?.dial(),
     });
     this.#logger = logger;

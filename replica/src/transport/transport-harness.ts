@@ -87,6 +87,7 @@ export class RecordingHandler implements PeerHandler {
   readonly offers: SnapshotOffer[] = [];
   readonly requests: SnapshotRequest[] = [];
   readonly disconnects: MemberId[] = [];
+  readonly blocks: MemberId[] = [];
   readonly unreachables: MemberId[] = [];
   readonly refusals: { peer: MemberId; refusal: PeerRefusal }[] = [];
   readonly reachedAt: string[] = [];
@@ -152,6 +153,10 @@ export class RecordingHandler implements PeerHandler {
 
   disconnected(peer: MemberId): void {
     this.disconnects.push(peer);
+  }
+
+  blocked(peer: MemberId): void {
+    this.blocks.push(peer);
   }
 
   stalled(_peer: MemberId): void {}

@@ -95,7 +95,9 @@ export interface PeerHandler {
   welcomed(peer: MemberId, support: VersionSupport): string | undefined;
   /** The peer reset or closed its connection. */
   disconnected(peer: MemberId): void;
-  /** A peer's writes or appends did not arrive for a long time, although its small messages did. */
+  /** This member's bulk connection to a peer has stalled or can't be opened, although its control connection works. */
+  blocked(peer: MemberId): void;
+  /** A peer's bulk connection to this member has been silent for a long time. */
   stalled(peer: MemberId): void;
   /** Messages to a peer were dropped: there was no connection, or the queue was full. */
   unreachable(peer: MemberId): void;
@@ -177,7 +179,7 @@ export interface PeerTransport {
     deadlineMs: number,
     requests?: readonly RequestOrigin[],
   ): Promise<Uint8Array>;
-  /** Whether messages to this peer are dropped, because the stream to it is not open. */
+  /** Whether messages to this peer are dropped, because the control stream is not open or the bulk stream can't be opened. */
   isDisconnected(peer: MemberId): boolean;
   stats(): readonly PeerStats[];
   close(): Promise<void>;

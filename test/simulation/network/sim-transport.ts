@@ -179,6 +179,7 @@ function whileAlive(handler: PeerHandler, life: Life, world: World): PeerHandler
     receiveSnapshotRequest: (request) => alive(() => handler.receiveSnapshotRequest(request)),
     welcomed: (peer, support) => (life.isOver ? undefined : handler.welcomed(peer, support)),
     disconnected: (peer) => alive(() => handler.disconnected(peer)),
+    blocked: (peer) => alive(() => handler.blocked(peer)),
     stalled: (peer) => alive(() => handler.stalled(peer)),
     unreachable: (peer) => alive(() => handler.unreachable(peer)),
     reached: (peer, peerUrl) => alive(() => handler.reached(peer, peerUrl)),

@@ -30,9 +30,8 @@ export class Progress {
   /** The highest read-index sequence of this term that the member acknowledged. */
   readSequence = 0n;
   lastHeardTick: number = NEVER;
-  /** The tick at which an append or snapshot was first reported as lost, if none has arrived since. */
-  appendsLostTick: number | undefined;
-  hasSnapshotFailed = false;
+  /** The tick at which the connection for appends was first reported as blocked, if none was answered since. */
+  blockedTick: number | undefined;
   readonly inflights: Inflights;
 
   constructor(id: MemberId, next: bigint, inflights: Inflights) {
@@ -48,11 +47,6 @@ export class Progress {
   /** Whether a log that begins at `firstIndex` can't bring the member up to date. */
   needsSnapshot(firstIndex: bigint): boolean {
     return this.state === "snapshot" || this.next < firstIndex;
-  }
-
-  forgetLosses(): void {
-    this.appendsLostTick = undefined;
-    this.hasSnapshotFailed = false;
   }
 
   becomeProbe(): void {
