@@ -47,3 +47,13 @@ test("another member leads if large packets don't reach the leader (A19)", async
     runUntil(cluster, () => store.revision === 2n);
   });
 });
+
+test("an idle leader with a good network stays", async () => {
+  await withCluster(calmShape(3), (cluster) => {
+    const { node } = leaderOf(cluster).member!;
+    const { term } = node;
+    const endUs = cluster.world.nowUs + 50e6;
+    runUntil(cluster, () => cluster.world.nowUs > endUs);
+    expect(node.term).toBe(term);
+  });
+});

@@ -1,10 +1,10 @@
 import { formatId } from "@rstore/proto/words/ids";
 import type { Logger } from "../log.ts";
 import type { MemberId, Message } from "../raft/types.ts";
+import { watchBulkSilence } from "./bulk-silence.ts";
 import type { TransportClock } from "./clock.ts";
 import type { Frame } from "./frame-codec.ts";
 import { welcomeOf } from "./hello-codec.ts";
-import { KeepAlive } from "./keep-alive.ts";
 import type { PeerLimits } from "./limits.ts";
 import type { AcceptedChannel, ChannelReader, Connection } from "./network.types.ts";
 import { refuseSecondProcess } from "./other-process.ts";
@@ -25,9 +25,6 @@ export interface InboundParts {
 
 /** A stream may send no more than its hello before it is admitted. */
 export const HELLO_MAX_BYTES = 16 * 1024;
-
-/** The silence of a bulk connection is reported after this share of the time at which the peer gives it up. */
-const SILENCE_SHARE = 2 / 3;
 
 /** Throws PeerError "refused" if the caller's certificate is not that of the member in the hello. */
 export function assertCertified(
@@ -188,28 +185,22 @@ export class InboundStream implements ChannelReader<StreamOpening | Frame> {
       hello,
       kind,
       remoteAddress: connection.remoteAddress,
+      bytesRead: () => connection.bytesRead,
       ping: () => isAnswered(connection),
       close: (reason) => this.unreadable(new PeerError("unreachable", reason)),
     };
     this.#token = links.opened(this.#link);
+    if (kind === "control") this.#cancelTimer = this.#watchBulkOf(hello.from);
     channel.write(welcomeOf(handler.hello(hello.from)));
-    if (kind === "bulk" && !this.#ended) this.#cancelTimer = this.#reportSilence(hello.from);
   }
 
-  /** Reports each long silence once. Returns the function that stops it. */
-  #reportSilence(peer: MemberId): () => void {
-    const { clock, handler, limits } = this.#parts;
-    const limitMs = limits.stallTimeoutMs * SILENCE_SHARE;
-    let isReported = false;
-    return new KeepAlive(clock, limitMs).watch(this.#channel.connection, {
-      limitMs,
-      answered: () => {
-        isReported = false;
-      },
-      dead: () => {
-        if (!isReported) handler.stalled(peer);
-        isReported = true;
-      },
+  #watchBulkOf(peer: MemberId): () => void {
+    const { clock, handler, links, limits } = this.#parts;
+    return watchBulkSilence({
+      clock,
+      stallTimeoutMs: limits.stallTimeoutMs,
+      bytesRead: () => links.inboundBulk(peer)?.bytesRead(),
+      stalled: () => handler.stalled(peer),
     });
   }
 

@@ -16,6 +16,7 @@ function setUp() {
     hello: hello(incarnation),
     kind,
     remoteAddress: undefined,
+    bytesRead: () => 0,
     ping: async () => true,
     close: () => closed.push(`${kind} ${incarnation}`),
   });

@@ -25,6 +25,8 @@ export interface InboundLink {
   readonly kind: "control" | "bulk";
   /** The remote address of the stream, if the connection knows it. */
   readonly remoteAddress: string | undefined;
+  /** All bytes received on its connection. */
+  bytesRead(): number;
   /** See {@link ProcessLink}. */
   ping(): Promise<boolean>;
   /** Ends the stream without reporting a loss. */
@@ -80,6 +82,10 @@ export class PeerLinks {
   /** Lost connections with the peer, as reported to the handler. */
   losses(peer: MemberId): number {
     return this.#records.get(peer)?.losses ?? 0;
+  }
+
+  inboundBulk(peer: MemberId): InboundLink | undefined {
+    return this.#records.get(peer)?.inbound.get("bulk");
   }
 
   established(peer: MemberId): LinkToken {

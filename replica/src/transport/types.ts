@@ -97,7 +97,7 @@ export interface PeerHandler {
   disconnected(peer: MemberId): void;
   /** This member's bulk connection to a peer has stalled or can't be opened, although its control connection works. */
   blocked(peer: MemberId): void;
-  /** A peer's bulk connection to this member has been silent for a long time. */
+  /** A peer's bulk connection to this member has been silent or missing for a long time. Repeated while that lasts. */
   stalled(peer: MemberId): void;
   /** Messages to a peer were dropped: there was no connection, or the queue was full. */
   unreachable(peer: MemberId): void;
