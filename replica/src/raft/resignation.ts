@@ -8,9 +8,10 @@ const BLOCKED_TIMEOUTS = 5;
 
 /**
  * Leader, on every heartbeat tick: steps down if its heartbeats reach a quorum and its appends don't, as behind a link that drops
- * large packets. Check-quorum does not notice this, and a transfer would wait for the target's log (A19). Returns whether it did.
+ * large packets. Check-quorum does not notice this, and a transfer would wait for the target's log (A19). Returns true if it
+ * has stepped down.
  *
- * Only members whose connection was reported as blocked count. If their disks are slow, another leader would be no faster, and its
+ * Only members whose connection was reported as blocked count. If only the disks are slow, another leader would be no faster, and its
  * election would stop reads, too.
  */
 export function maybeResign(raft: Raft): boolean {

@@ -81,15 +81,15 @@ export class Readiness {
   }
 
   /**
-   * Follower: reads now and then, because heartbeats don't show how far the leader is. Otherwise a member that serves only
-   * watches would not notice that it has fallen behind.
+   * Follower: starts a linearizable read periodically, to learn the leader's commit index. Otherwise a member that serves
+   * only watches would not notice that it has fallen behind.
    */
   probe(nowMs: number): void {
     const { reads, limits, electionTimeoutMs } = this.#parts;
     if (!this.isCaughtUp || this.#leader !== "reachable") return;
     if (nowMs - this.#probedMs < limits.lagTimeouts * electionTimeoutMs) return;
     this.#probedMs = nowMs;
-    // Only the index of its round matters, which outlasts the read.
+    // The read may time out: `logEndsAt` still sees the commit index that it waited for.
     reads.add(nowMs + electionTimeoutMs, () => {}).catch(() => {});
   }
 

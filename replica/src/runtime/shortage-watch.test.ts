@@ -4,7 +4,7 @@ import { ManualClock } from "./raft-loop-harness.ts";
 import { MIB } from "./setting-types.ts";
 import { ShortageWatch } from "./shortage-watch.ts";
 
-/** The lines of half a minute, in which the system reports `resourcesAt`. */
+/** Runs the watch for 30 seconds, and returns what it logged. */
 async function linesFor(
   storeMiB: number,
   resourcesAt: (nowMs: number) => Partial<Resources>,

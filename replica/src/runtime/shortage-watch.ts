@@ -5,7 +5,7 @@ import { MIB } from "./setting-types.ts";
 
 export const CHECK_EVERY_MS = 10_000;
 
-/** Two busy processes on one processor wait half of the time each, which does no harm yet. */
+/** Above one half, so that sharing a processor with one other busy process causes no warning. */
 const WAITING_MAX_SHARE = 0.6;
 
 interface ShortageWatchParts {

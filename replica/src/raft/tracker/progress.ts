@@ -30,7 +30,7 @@ export class Progress {
   /** The highest read-index sequence of this term that the member acknowledged. */
   readSequence = 0n;
   lastHeardTick: number = NEVER;
-  /** The tick at which the connection for appends was first reported as blocked, if none was answered since. */
+  /** The tick at which the connection for appends was first reported as blocked. An answer to an append clears it. */
   blockedTick: number | undefined;
   readonly inflights: Inflights;
 
