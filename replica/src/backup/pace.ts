@@ -8,6 +8,9 @@ import { setImmediate as turn, setTimeout as wait } from "node:timers/promises";
  */
 const REST_FACTOR = 30;
 
+/** A step that only skips replaced changes leaves nothing to encode and send, so it counts as this part of a step. */
+const SKIPPING_SHARE = 1 / 3;
+
 /** Shorter rests are saved up, because timers have a resolution of a millisecond. */
 const REST_MIN_MS = 5;
 
@@ -21,12 +24,12 @@ export class Pace {
     this.#restFactor = withoutRests ? 0 : REST_FACTOR;
   }
 
-  /** Runs a synchronous step of the read. */
-  work<T>(step: () => T): T {
+  /** Runs a synchronous step of the read. `hasOutput` is called after the step. */
+  work<T>(step: () => T, hasOutput: () => boolean): T {
     const before = process.cpuUsage();
     const result = step();
     const { user, system } = process.cpuUsage(before);
-    this.#workedMs += (user + system) / 1000;
+    this.#workedMs += ((user + system) / 1000) * (hasOutput() ? 1 : SKIPPING_SHARE);
     return result;
   }
 

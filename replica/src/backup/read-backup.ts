@@ -124,8 +124,11 @@ async function* changes(cursor: HistoryCursor, pace: Pace, signal: AbortSignal):
   for (let isMore = true; isMore; ) {
     // An abort closes the cursor.
     signal.throwIfAborted();
-    isMore = pace.work(() =>
-      cursor.step((main, sub, record) => packer.add(main, sub, record.subarray(contentOffsetOf(record)))),
+    const countBefore = packer.count;
+    isMore = pace.work(
+      () =>
+        cursor.step((main, sub, record) => packer.add(main, sub, record.subarray(contentOffsetOf(record)))),
+      () => packer.count > countBefore,
     );
     const data = packer.length >= PART_BYTES || (!isMore && packer.length > 0) ? packer.take() : undefined;
     await pace.rest(signal);

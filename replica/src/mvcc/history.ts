@@ -117,8 +117,7 @@ export function stateAt(
   let state = newest;
   while (state.main > revision) {
     const { skips, previousMain, previousSub } = state;
-    let at = skips.length - 2;
-    while (at >= 0 && skips[at]! <= revision) at -= 2;
+    const at = farthestSkipAfter(skips, revision);
     if (at >= 0) {
       state = readState(skips[at]!, skips[at + 1]!);
     } else {
@@ -129,4 +128,30 @@ export function stateAt(
     }
   }
   return state.deleted ? undefined : state;
+}
+
+/**
+ * The main revision of the newest event at or before `revision`, which may be a tombstone. Reads only later events.
+ * Returns 0 if the chain begins later, or if one of these events is missing.
+ */
+export function lastChangeAt(
+  newest: KeyState,
+  revision: number,
+  findState: (main: number, sub: number) => KeyState | undefined,
+): number {
+  if (newest.main <= revision) return newest.main;
+  let state: KeyState | undefined = newest;
+  while (state !== undefined && state.previousMain > revision) {
+    const { skips, previousMain, previousSub }: KeyState = state;
+    const at = farthestSkipAfter(skips, revision);
+    state = at >= 0 ? findState(skips[at]!, skips[at + 1]!) : findState(previousMain, previousSub);
+  }
+  return state?.previousMain ?? 0;
+}
+
+/** The position in `skips` of the oldest target after `revision`; negative if there is none. */
+function farthestSkipAfter(skips: readonly number[], revision: number): number {
+  let at = skips.length - 2;
+  while (at >= 0 && skips[at]! <= revision) at -= 2;
+  return at;
 }

@@ -180,6 +180,49 @@ describe("the history that a backup reads while the store changes", () => {
     }
   });
 
+  it.each([
+    ["before", 0],
+    ["after", 1],
+  ])("leaves out the old values of keys that change %s its first step", (_, steps) => {
+    const source = new Source(1);
+    const { store } = source;
+    const write = (value: string, times: number): void => {
+      for (let left = times; left > 0; left--) for (const key of "ab") store.put(putOf(key, value));
+    };
+    write("old", 40);
+    store.put(putOf("a", "current"));
+    store.delete({ ...putOf("b"), start: bytesFromText("b"), end: undefined });
+    const reader = new HistoryReader({ machine: source, isFull: () => false, limits }, 0n);
+    const values: string[] = [];
+    const step = (): boolean =>
+      reader.step((...change) => values.push(textFromBytes(decodeEvent(...change).value)));
+    if (steps > 0) step();
+    write("later", 300);
+    while (step());
+    expect(values).toEqual(["current", ""]);
+  });
+
+  it("does not look a key up for each of its old values", () => {
+    const source = new Source(1);
+    while (source.store.revision < 100n) source.store.put(putOf("a"));
+    const get = vi.spyOn(source.store.overlay, "get");
+    const reader = new HistoryReader({ machine: source, isFull: () => false, limits }, 0n);
+    while (reader.step(() => {}));
+    expect(get).toHaveBeenCalledTimes(2);
+  });
+
+  it("is refused if the value of a key that changes meanwhile is missing, and an older one is left (B7)", () => {
+    const source = new Source(1);
+    const { store, backend } = source;
+    for (const value of ["old", "lost"]) store.put(putOf("a", value));
+    const key = encodeRevKey(Number(store.revision), 0);
+    backend.write([...store.freeze().writes, { table: "rev", key, value: undefined }]);
+    store.release();
+    const reader = new HistoryReader({ machine: source, isFull: () => false, limits }, 0n);
+    store.put(putOf("a", "later"));
+    expect(() => reader.step(() => {})).toThrow("lacks 1 of");
+  });
+
   it("logs the damage that it finds, and marks the refusal as lasting", () => {
     const source = new Source(1);
     source.store.put(putOf("a"));
