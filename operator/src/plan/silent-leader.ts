@@ -21,19 +21,26 @@ export function planWithSilentLeader(view: View): Outcome {
   const leader = configuration?.members.find(({ id }) => id === configuration.leader);
   const report = view.slotHolding(leader?.id ?? "")?.report;
   const since = report?.kind === "silent" ? report.since : input.now;
-  if (input.now - since < SILENT_GRACE_SECONDS * 1_000) return { steps: always };
   const roll = planRollingChange({ view, wanted: planGrowth(view).wanted });
+  const unfinished = [...findWaitingChange(view), ...(roll.findings ?? [])];
+  // Without these findings the store would be `Settled`, which ends a script's wait for the change.
+  if (input.now - since < SILENT_GRACE_SECONDS * 1_000) return { steps: always, findings: unfinished };
   const where = describeSlot(view.slotOf(leader?.id ?? ""));
   const message = `the operator can't reach the leader, ${leader?.name} in ${where}, but its followers can. Members are not changed until it can`;
-  const { replicas } = input.spec;
-  const waiting: readonly Finding[] =
-    replicas === view.voters.length
-      ? []
-      : [progress("ChangingMembers", `the change to ${counted(replicas, "replica")} waits for the leader`)];
   return {
     steps: [...always, ...(roll.steps ?? []), ...disruption(view, roll)],
-    findings: [...waiting, ...(roll.findings ?? []), trouble("LeaderUnreachable", message)],
+    findings: [...unfinished, trouble("LeaderUnreachable", message)],
   };
+}
+
+function findWaitingChange({ input, voters, learners }: View): readonly Finding[] {
+  const { replicas } = input.spec;
+  if (replicas === voters.length && learners.length === 0) return [];
+  const change =
+    replicas === voters.length
+      ? `the promotion or removal of ${counted(learners.length, "learner")}`
+      : `the change to ${counted(replicas, "replica")}`;
+  return [progress("ChangingMembers", `${change} waits for the leader`)];
 }
 
 /** Of the latched steps, only a restart is possible without the leader. Other latches are kept or cleared. */

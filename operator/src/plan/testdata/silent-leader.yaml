@@ -18,8 +18,47 @@ given:
     - { says: silent 2, ready: true }
     - { says: member b }
     - { says: member c }
+steps: []
+---
+title: "a rolling change is in progress, but takes no step, when the leader has just become unreachable"
+given:
+  configuration: { voters: a b c, leader: a, silentLeader: true }
+  slots:
+    - { says: silent 2, ready: true }
+    - { says: member b }
+    - { says: member c }
   template: { wanted: h2, current: h1 }
 steps: []
+conditions:
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0, 1, 2"
+---
+title: "a scale-out is in progress when the leader has just become unreachable"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c, learners: d e, leader: a, silentLeader: true }
+  slots:
+    - { says: silent 2, ready: true }
+    - { says: member b }
+    - { says: member c }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Progressing: "True ChangingMembers: the change to 5 replicas waits for the leader"
+---
+title: "a replacement is in progress while its learner waits for the leader"
+given:
+  configuration: { voters: a b c, learners: c2, leader: a, dead: c, silentLeader: true }
+  budget: { minAvailable: 2, voters: [0, 1] }
+  slots:
+    - { says: silent 30, ready: true }
+    - { says: member b }
+    - { says: member c2 }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True ChangingMembers: the promotion or removal of 1 learner waits for the leader"
+  Degraded: "True LeaderUnreachable: the operator can't reach the leader, store-0 in slot 0, but its followers can. Members are not changed until it can"
 ---
 title: "a rolling change continues without the leader's answer: followers first"
 given:
