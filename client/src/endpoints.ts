@@ -25,6 +25,7 @@ export interface Endpoint {
    * calls that name it.
    */
   clusterId: bigint | undefined;
+  hasAnswered: boolean;
   failures: number;
   failure: unknown;
   /** Other endpoints are preferred until this time on the clock of performance.now(). */
@@ -103,28 +104,45 @@ export class Endpoints {
   /** Members in turn. Those that failed recently are skipped. */
   any(nowMs: number): Endpoint {
     const all = [...this.#known.values()].filter(isMember);
-    const ready = all.filter((endpoint) => endpoint.restUntilMs <= nowMs);
-    if (ready.length === 0) return all.reduce((a, b) => (b.restUntilMs < a.restUntilMs ? b : a));
-    this.#next = (this.#next + 1) % ready.length;
-    return ready[this.#next]!;
+    // The turn counts resting members, too. In a list without them, each failure would shift a member past its turn.
+    for (let left = all.length; left > 0; left--) {
+      this.#next = (this.#next + 1) % all.length;
+      if (all[this.#next]!.restUntilMs <= nowMs) return all[this.#next]!;
+    }
+    return all.reduce((a, b) => (b.restUntilMs < a.restUntilMs ? b : a));
   }
 
   /** A member that does not lead, if one is known and has not failed recently, for long reads. */
   follower(nowMs: number): Endpoint {
-    return this.#preferring(({ url }) => url !== this.#leader?.url, nowMs);
+    return this.#preferring(({ url }) => url !== this.#leader?.url, nowMs) ?? this.any(nowMs);
   }
 
-  /** A member that has not delayed a stream recently, if one is known. */
+  /** A member that may be in reach and has not delayed a stream recently, if one is known. */
   forStream(nowMs: number): Endpoint {
-    return this.#preferring(({ streamRestUntilMs }) => streamRestUntilMs <= nowMs, nowMs);
+    return (
+      this.#preferring((endpoint) => mayBeInReach(endpoint) && endpoint.streamRestUntilMs <= nowMs, nowMs) ??
+      this.#preferring(mayBeInReach, nowMs) ??
+      this.any(nowMs)
+    );
   }
 
-  #preferring(isPreferred: (endpoint: Endpoint) => boolean, nowMs: number): Endpoint {
+  /**
+   * Where a stream goes on after it has failed. All members get their turn, because the preferred ones may be the ones
+   * that fail now. But a stream does not wait at two addresses in a row that are known to be out of reach.
+   */
+  forStreamAfter(failed: Endpoint, nowMs: number): Endpoint {
+    if (mayBeInReach(failed)) return this.any(nowMs);
+    // This choice must not move the turn of `any`, or the same member would follow it each time.
+    const others = this.#others(failed, nowMs).filter(mayBeInReach);
+    return others.sort((a, b) => a.streamRestUntilMs - b.streamRestUntilMs)[0] ?? this.any(nowMs);
+  }
+
+  #preferring(isPreferred: (endpoint: Endpoint) => boolean, nowMs: number): Endpoint | undefined {
     for (let left = this.#known.size; left > 0; left--) {
       const endpoint = this.any(nowMs);
       if (isPreferred(endpoint) && endpoint.restUntilMs <= nowMs) return endpoint;
     }
-    return this.any(nowMs);
+    return undefined;
   }
 
   /** Any other endpoint, or undefined if there is none. */
@@ -191,6 +209,7 @@ export class Endpoints {
   }
 
   succeeded(endpoint: Endpoint): void {
+    endpoint.hasAnswered = true;
     endpoint.failures = 0;
     endpoint.restUntilMs = 0;
   }
@@ -263,6 +282,7 @@ export class Endpoints {
       connection: this.#connect(normal, () => this.#onSilent(endpoint), clusterOf),
       configured,
       clusterId,
+      hasAnswered: false,
       failures: 0,
       failure: undefined,
       restUntilMs: 0,
@@ -283,6 +303,11 @@ export class Endpoints {
     void endpoint.connection.close([], endpointRemoved);
     this.#known.delete(endpoint.url);
   }
+}
+
+/** False for a learned address that has delayed a stream and has never answered, as behind a firewall. */
+function mayBeInReach({ configured, hasAnswered, streamRestUntilMs }: Endpoint): boolean {
+  return configured || hasAnswered || streamRestUntilMs === 0;
 }
 
 function isMember({ configured, clusterId }: Endpoint): boolean {

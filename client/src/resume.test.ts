@@ -155,3 +155,66 @@ test("for a minute, new streams avoid a member at which a stream has waited in v
   vi.advanceTimersByTime(30_000);
   expect(await askedByTwoStreams()).toContain(a);
 });
+
+const proxy = "http://proxy:4001";
+const advertised = ["http://a:4001", "http://b:4001", "http://c:4001"];
+
+/**
+ * A client whose streams have waited in vain at all advertised addresses. The returned function runs a stream until an
+ * attempt is served, and returns the URLs of its attempts.
+ */
+function behindFirewall(): (serves: (url: string, attempt: number) => boolean) => Promise<string[]> {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  const calls = new Calls({ endpoints: [proxy], discover: false }, connectWith(), async () => {});
+  const { endpoints } = calls;
+  endpoints.learn({ clusterId: 1n, configurationIndex: 1n, urls: advertised });
+  for (const url of advertised) endpoints.delayedStream(endpoints.at(url), performance.now());
+  return async (serves) => {
+    const asked: string[] = [];
+    await resume(calls, {}, async function* ({ endpoint, heard }) {
+      asked.push(endpoint.url);
+      if (serves(endpoint.url, asked.length)) yield heard();
+      vi.advanceTimersByTime(9_000);
+      throw new AttemptError("unavailable", "no answer", { applied: "no" });
+    }).next();
+    return asked;
+  };
+}
+
+test("a stream that breaks at a proxy returns to it after one address that has never answered", async () => {
+  const stream = behindFirewall();
+  expect(await stream((url, attempt) => url === proxy && attempt > 1)).toHaveLength(3);
+});
+
+test.each([0, 60_000])(
+  "new streams skip addresses that have never answered, %i ms after a break",
+  async (ms) => {
+    const stream = behindFirewall();
+    await stream((url, attempt) => url === proxy && attempt > 1);
+    vi.advanceTimersByTime(ms);
+    expect(await stream((url) => url === proxy)).toEqual([proxy]);
+  },
+);
+
+test.each(advertised)(
+  "streams find and keep %s if it begins to answer while the proxy hangs",
+  async (member) => {
+    const stream = behindFirewall();
+    await stream((url) => url === member);
+    vi.advanceTimersByTime(60_000);
+    expect([...(await stream(() => true)), ...(await stream(() => true))]).toContain(member);
+  },
+);
+
+test.each(advertised)("a stream finds %s if the other members hang", async (member) => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  const calls = new Calls({ endpoints: advertised, discover: false }, connectWith(), async () => {});
+  let attempts = 0;
+  await resume(calls, {}, async function* ({ endpoint }) {
+    // The first attempt fails at any member, like a stream whose connection breaks.
+    if (++attempts > 1 && (endpoint.url === member || attempts > 5)) yield;
+    vi.advanceTimersByTime(9_000);
+    throw new AttemptError("unavailable", "the member sends nothing", { applied: "no" });
+  }).next();
+  expect(attempts).toBeLessThanOrEqual(1 + advertised.length);
+});

@@ -47,6 +47,7 @@ export async function* resume<T>(
   const ended = new AbortController();
   const given = signal === undefined ? closed : anySignal([signal, closed, ended.signal]);
   let failures = 0;
+  let failed: Endpoint | undefined;
   // Identifies this stream among those of the client.
   const stream = {};
   let refusals = 0;
@@ -55,8 +56,8 @@ export async function* resume<T>(
     for (;;) {
       if (given.aborted) throw canceled(given);
       const beganMs = performance.now();
-      // After a failure all members get their turn, because the preferred ones may be the ones that fail now.
-      const endpoint = failures === 0 ? endpoints.forStream(beganMs) : endpoints.any(beganMs);
+      const endpoint =
+        failed === undefined ? endpoints.forStream(beganMs) : endpoints.forStreamAfter(failed, beganMs);
       // If no member has a leader, the stream waits at one of them instead of asking them all the time.
       const canFailOver = endpoints.areSeveral && refusals < endpoints.urls.length;
       // Ends the request when the stream is left, whatever it is waiting for.
@@ -79,6 +80,7 @@ export async function* resume<T>(
         if (given.aborted) throw canceled(given);
         if (thrown instanceof RstoreError) throw thrown;
         failures++;
+        failed = endpoint;
         const error = attemptErrorFrom(thrown);
         const hasWaited = performance.now() - beganMs > refusalMaxMs;
         if (hasWaited) refusals = 0;
