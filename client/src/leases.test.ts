@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Calls } from "./calls.ts";
+import { timeoutText } from "./error-texts.ts";
+import { RstoreError } from "./errors.ts";
 import { Leases } from "./leases.ts";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -119,4 +121,14 @@ test("a lease is lost before its TTL has passed if a renewal finds that it has e
   ended.push(lease.id);
   await vi.advanceTimersByTimeAsync(2_000);
   expect(lease.signal.reason).toMatchObject({ message: "lease 1 has ended, and its keys were deleted" });
+});
+
+test("a call that times out after a late grant names its whole timeout", async () => {
+  const unary = async ({ name }: { name: string }, _: unknown, { timeoutMs }: Attempt) => {
+    if (name === "KeepAlive") throw new RstoreError("deadline-exceeded", timeoutText(timeoutMs));
+    vi.advanceTimersByTime(4_900);
+    return { lease: 1n, ttlMs: 4_000n };
+  };
+  const calls = { unary, limits: { timeoutMs: 5_000 }, closed: new AbortController().signal };
+  await expect(new Leases(calls as unknown as Calls).grant({})).rejects.toThrow("timeout of 5000 ms");
 });

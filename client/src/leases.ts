@@ -4,6 +4,7 @@ import { timeoutField } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { asyncDispose, dispose } from "./disposal.ts";
 import type { Endpoint } from "./endpoints.ts";
+import { timeoutText, withWholeTime } from "./error-texts.ts";
 import { RstoreError } from "./errors.ts";
 import { checkNames } from "./known-names.ts";
 import { LongTimer } from "./long-timer.ts";
@@ -134,10 +135,13 @@ export class Leases {
     // With half of the TTL left, the usual renewal is early enough, and the caller need not wait for it.
     const passedMs = performance.now() - askedMs;
     const isLate = passedMs > grantedMs / 2;
-    const leftMs = Math.max(1, (options.timeoutMs ?? this.#calls.limits.timeoutMs) - passedMs);
-    const rest = { ...options, timeoutMs: leftMs };
-    const endsMs = isLate ? await this.#renewFirst(id, rest) : askedMs + grantedMs;
-    if (endsMs === undefined) return this.grant({ ...given, ...rest });
+    const wholeMs = options.timeoutMs ?? this.#calls.limits.timeoutMs;
+    const rest = { ...options, timeoutMs: Math.max(1, wholeMs - passedMs) };
+    const fail = (error: unknown): never => {
+      throw error instanceof RstoreError ? withWholeTime(error, timeoutText(wholeMs)) : error;
+    };
+    const endsMs = isLate ? await this.#renewFirst(id, rest).catch(fail) : askedMs + grantedMs;
+    if (endsMs === undefined) return this.grant({ ...given, ...rest }).catch(fail);
     const lease = new Lease(this, { id, ttlMs: grantedMs, endsMs });
     if (this.#calls.closed.aborted) lease.lose(closed(lease));
     else this.#hold(lease);
