@@ -7,7 +7,7 @@ import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import { StoreClient } from "./store-client.ts";
-import { clientOf, failure, replica } from "./testing/client-harness.ts";
+import { clientOf, closedUrl, failure, replica } from "./testing/client-harness.ts";
 import { type FakeHooks, type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
 import type { Channel, ReplicaConnection, RequestOptions } from "./transport.ts";
 
@@ -238,4 +238,14 @@ describe("without pings, as in a browser,", () => {
     await written;
     expect(follower.hooks.batch).not.toHaveBeenCalled();
   });
+});
+
+test("a write leaves a proxy that answers pings while its replica hangs", async () => {
+  const hanging = await replica({ batch: never, cluster: { listMembers: never } });
+  hanging.store.hasSessions = true;
+  const other = await replica({}, hanging.store);
+  hanging.leaderClientUrl = other.leaderClientUrl = await closedUrl();
+  const client = clientOf([hanging, other], { timeoutMs: 20_000 });
+  while (hanging.batches.length === 0) await client.put("a", "1");
+  expect(other.batches).toContainEqual(hanging.batches[0]);
 });

@@ -53,7 +53,8 @@ export class SlowRequests {
     // If the leader connects slowly, the request goes to another member, which may be unable to forward it.
     const wasConnected = this.#endpoints.isLeaderConnected;
     // A large request may itself delay the probe, so it leaves only an endpoint that had failed before.
-    const trustsProbe = isSmall || endpoint.failures > 0;
+    // A transport with pings sends both on one connection, where the probe always waits behind the request.
+    const trustsProbe = isSmall || (this.#lacksPings && endpoint.failures > 0);
     let isWaiting = true;
     let isArriving = false;
     const answer = send(() => {
@@ -106,9 +107,10 @@ export class SlowRequests {
     const { leaderUrl } = endpoints;
     const beganMs = performance.now();
     const probed = new AbortController();
-    if (this.#lacksPings) void probe(endpoints, slow).then(() => probed.abort());
+    const needsProbe = this.#lacksPings || mayBeProxy(endpoints, slow);
+    if (needsProbe) void probe(endpoints, slow).then(() => probed.abort());
     await askForLeader(endpoints, slow);
-    if (!this.#lacksPings || endpoints.leaderUrl !== leaderUrl) return;
+    if (!needsProbe || endpoints.leaderUrl !== leaderUrl) return;
     // The probe gets twice the time of the other member, so that a slow link is not taken for a lost one.
     await pause(Math.max(slowMs, performance.now() - beganMs), probed.signal).catch(() => {});
     if (probed.signal.aborted) return;
@@ -117,8 +119,13 @@ export class SlowRequests {
   }
 }
 
+/** Whether calls go to a given endpoint instead of the leader's address. A proxy answers pings while its replica hangs. */
+function mayBeProxy({ leaderUrl, isLeaderConnected }: Endpoints, { url, configured }: Endpoint): boolean {
+  return configured && leaderUrl !== undefined && leaderUrl !== url && !isLeaderConnected;
+}
+
 /**
- * Checks whether a replica answers, on connections that have no pings. It uses a call that the replica serves without
+ * Checks whether a replica answers, where pings can't show that. It uses a call that the replica serves without
  * its peers, and resolves when that call ends, with any result.
  */
 async function probe(endpoints: Endpoints, endpoint: Endpoint): Promise<void> {
