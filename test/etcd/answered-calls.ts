@@ -10,6 +10,7 @@ const membersAnswer = "`Unimplemented`: the operator or `rstore member` changes 
 
 /** The answers of calls that differ from those of etcd. */
 const answers = new Map<DescMethod, string>([
+  [KV.method.range, "as in etcd, but see below for long lists"],
   [Watch.method.watch, "as in etcd, from the state of the answering member"],
   [
     Lease.method.leaseGrant,

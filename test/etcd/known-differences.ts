@@ -83,6 +83,18 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "jetcd leaves such a stream behind for each watch that ends, and streams have a limit.",
   },
   {
+    call: "Range, Txn: a list whose keys and values, plus 200 bytes for each key, exceed 256 MiB",
+    etcd: "returns it",
+    rstore: "`ResourceExhausted`",
+    reason: "A response is one message in memory. Read in pages, or raise `--inflight-max-bytes`.",
+  },
+  {
+    call: "Range, Txn: a list by JSON or without a deadline that takes more than 5 s to read",
+    etcd: "returns it",
+    rstore: "`request timed out`",
+    reason: "Other long reads wait for it. Read in pages, or raise `--request-timeout-ms`.",
+  },
+  {
     call: "More than 4,096 open calls on one connection, such as watches of jetcd, which has a call for each",
     etcd: "serves them",
     rstore: "the client holds back all further calls, also writes, until one ends",

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { CallOptions, LeaseReads, ReplicaError, StateReads } from "../runtime/replica-api.ts";
 import { type Answer, Answers } from "./answers.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
@@ -30,6 +30,17 @@ test("the responses that are being read share a limit, and one that has ended le
   };
   expect(await subjectOf(many)).toBe("answer_max_bytes");
   expect(await subjectOf(half)).toBeUndefined();
+});
+
+test("the time for encoding does not count against the deadline of a read", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  await new Answers(10_000).read(queues, { deadlineMs: 100 }, async (answer) => {
+    answer.untimed(() => now.mockReturnValue(500));
+    await answer.turn();
+    now.mockReturnValue(600);
+    await expect(answer.turn()).rejects.toThrow("the deadline passed");
+  });
 });
 
 const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;

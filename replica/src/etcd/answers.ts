@@ -56,7 +56,7 @@ export class Answers {
 /** A response that is being read. */
 export class Answer {
   bytes = 0;
-  readonly #deadlineMs: number;
+  #deadlineMs: number;
   readonly #take: (bytes: number) => void;
   readonly #queues: Queues;
   #leave: (() => void) | undefined;
@@ -82,6 +82,13 @@ export class Answer {
   /** Whether the read has kept the event loop for a whole slice of time. */
   get isTurnDue(): boolean {
     return performance.now() - this.#turnMs >= limits.readTurnMaxMs;
+  }
+
+  /** Postpones the deadline by the time that `encode` takes. The deadline is for reading: callers by JSON can't raise it. */
+  untimed(encode: () => void): void {
+    const startMs = performance.now();
+    encode();
+    this.#deadlineMs += performance.now() - startMs;
   }
 
   leavePlace(): void {

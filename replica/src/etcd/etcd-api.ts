@@ -28,7 +28,7 @@ export function createEtcdApi(parts: EtcdParts): ClientApi {
           needsLeader: firstValue(headers[needsLeaderHeader]) === "true",
         }),
     })),
-    isHot: (headers) => headers[needsLeaderHeader] === undefined,
+    isHot: (headers) => headers[needsLeaderHeader] === undefined || parts.api.answerState().leaderId !== 0n,
     longCalls: calls.long.map(({ method }) => method),
     // Watch and LeaseKeepAlive are bidirectional. If only they failed, a client could take a lock but not renew its lease.
     grpcNeedsHttp2: true,

@@ -16,6 +16,7 @@ import { Answers } from "./answers.ts";
 import { authCalls } from "./auth-calls.ts";
 import { type CallTable, longCall, responsesToOne, type StreamingCall, streamingCall } from "./call-table.ts";
 import { ElectionCalls } from "./election-calls.ts";
+import { binaryRange, jsonRange } from "./encode-range.ts";
 import { etcdError } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { KvCalls } from "./kv-calls.ts";
@@ -47,7 +48,10 @@ export function createEtcdCalls(parts: EtcdParts): EtcdCalls {
   const election = new ElectionCalls(parts, kv, turns);
   const maintenance = new MaintenanceCalls(parts);
   const hot = [
-    hotCall(KV.method.range, (request, call) => kv.range(request, call)),
+    hotCall(KV.method.range, (request, call) => kv.range(request, call), {
+      binary: (request, call) => kv.encodedRange(request, call, binaryRange),
+      json: (request, call) => kv.encodedRange(request, call, jsonRange),
+    }),
     hotCall(KV.method.put, (request, call) => kv.put(request, call)),
     hotCall(KV.method.deleteRange, (request, call) => kv.deleteRange(request, call)),
     hotCall(KV.method.txn, (request, call) => kv.txn(request, call)),

@@ -161,12 +161,13 @@ function* answerers(
     needsLeader: needsLeader(plain),
     isJson: true,
   });
-  for (const { method, run } of calls.unary) {
+  for (const { method, run, encoded } of calls.unary) {
     const answered = {
       ...named(method),
       run: async (plain: PlainRequest) => {
         if (needsLeader(plain) && parts.api.answerState().leaderId === 0n) throw etcdError("noLeader");
         const request = await readMessage(method.input, plain, parts);
+        if (encoded !== undefined) return jsonParts(await encoded.json(request, plain.options));
         return jsonText(showMessage(method.output, await run(request, plain.options)));
       },
       refuse: (thrown: unknown, to: ReportTo) => refuse(thrown, method.name, to),
@@ -247,6 +248,10 @@ function showMessage<Desc extends DescMessage>(desc: Desc, message: MessageShape
 
 function jsonText(value: JsonValue): PlainAnswer {
   return { status: 200, body: JSON.stringify(value) };
+}
+
+function jsonParts(parts: readonly Uint8Array[]): PlainAnswer {
+  return { status: 200, body: Buffer.concat(parts), headers: { "content-type": "application/json" } };
 }
 
 function refuse(thrown: unknown, method: string, to: ReportTo): CountedAnswer {

@@ -11,8 +11,10 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@rstore/proto/etcd/rpc";
+import { RangeRequest_SortTarget as SortTarget } from "@rstore/proto/etcd/rpc";
 import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
+import type { KeyValue } from "../mvcc/types.ts";
 import { replicaErrorFromRefusal } from "../rpc/errors.ts";
 import { pacedRead, tracedRead } from "../rpc/traced-read.ts";
 import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
@@ -22,7 +24,8 @@ import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import { rangesOf } from "../runtime/small-read.ts";
 import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
-import { headerFrom } from "./convert.ts";
+import { headerFrom, messageFromKeyValue } from "./convert.ts";
+import type { RangeEncoder } from "./encode-range.ts";
 import { etcdError, failReadingTxn, failWrite } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { RangeCounts } from "./range-counts.ts";
@@ -51,6 +54,22 @@ export class KvCalls {
       const header = headerFrom(this.#parts.api.answerState());
       const result = await readRange(reader, at(range, revision));
       return rangeResponse(request, result, header);
+    });
+  }
+
+  /** Returns the response of `range` in encoded parts. */
+  encodedRange(request: RangeRequest, call: CallOptions, encoder: RangeEncoder): Promise<Uint8Array[]> {
+    checkRange(request);
+    const range = rangeOperationFrom(request);
+    return this.#read(range, request.serializable, call, async (reader, revision) => {
+      const header = headerFrom(this.#parts.api.answerState());
+      const earlier: Uint8Array[] = [];
+      const drain = (keyValues: KeyValue[]): void =>
+        reader.answer.untimed(() => earlier.push(encoder.keys(keyValues.map(messageFromKeyValue))));
+      // With another target, `rangeResponse` may need all keys to sort them.
+      const isInOrder = request.sortTarget === SortTarget.KEY;
+      const result = await readRange(isInOrder ? { ...reader, drain } : reader, at(range, revision));
+      return encoder.finish(earlier, rangeResponse(request, result, header));
     });
   }
 

@@ -19,6 +19,8 @@ export interface RangeReader {
   readonly counts: RangeCounts;
   /** The response that the range belongs to. */
   readonly answer: Answer;
+  /** Takes the first keys of an unfiltered range in the order of keys, step by step. The result has only the remaining ones. */
+  readonly drain?: (keyValues: KeyValue[]) => void;
 }
 
 /**
@@ -64,30 +66,33 @@ class Reading {
   /** Returns the first keys and the total number. */
   async page(): Promise<RangeResult> {
     const { start, end, limit, revision, keysOnly, sort } = this.#range;
-    const { counts, state } = this.#reader;
+    const { counts, state, drain } = this.#reader;
     const user = state.user ?? "";
     const keyValues: KeyValue[] = [];
     const most = limit === 0 ? Number.POSITIVE_INFINITY : limit;
     let left: KeyRange | undefined = { start, end };
-    while (left !== undefined && keyValues.length < most) {
-      const maxKeys = Math.min(most - keyValues.length, STEP_MAX_KEYS);
+    let read = 0;
+    while (left !== undefined && read < most) {
+      if (drain !== undefined && keyValues.length > 0) drain(keyValues.splice(0));
+      const maxKeys = Math.min(most - read, STEP_MAX_KEYS);
       const step = this.#step(left, { keysOnly, maxKeys, reverse: sort.descending });
       for (const keyValue of step.keyValues) {
         this.#take(keyValue);
         keyValues.push(keyValue);
       }
+      read += step.keyValues.length;
       left = step.next;
-      if (left !== undefined) await this.#reader.answer.turn(most - keyValues.length);
+      if (left !== undefined) await this.#reader.answer.turn(most - read);
     }
-    if (left === undefined) return { type: "range", keyValues, count: keyValues.length, more: false };
+    if (left === undefined) return { type: "range", keyValues, count: read, more: false };
     const known = counts.nearest({ start, end }, revision, user);
     const rest =
       known === undefined
         ? await this.count(left)
-        : known.count - (await this.#countBetween(known.start, start)) - keyValues.length;
-    counts.set({ start, end }, revision, user, keyValues.length + rest);
+        : known.count - (await this.#countBetween(known.start, start)) - read;
+    counts.set({ start, end }, revision, user, read + rest);
     if (!sort.descending) counts.set({ start: keyAfter(keyValues.at(-1)!.key), end }, revision, user, rest);
-    return { type: "range", keyValues, count: keyValues.length + rest, more: rest > 0 };
+    return { type: "range", keyValues, count: read + rest, more: rest > 0 };
   }
 
   /** Returns keys that are selected by other fields than the key. */

@@ -44,7 +44,13 @@ export type PlainHandler = (path: string, request: NodeRequest, response: NodeRe
 export interface HotCall {
   readonly method: DescMethodUnary;
   readonly run: (request: MessageShape<DescMessage>, call: CallOptions) => Promise<MessageShape<DescMessage>>;
+  readonly encoded?: EncodedRuns<DescMessage> | undefined;
 }
+
+/** Alternatives to `run` for a method with long responses. They return the same response in encoded parts. */
+type EncodedRuns<Input extends DescMessage> = Readonly<
+  Record<"binary" | "json", (request: MessageShape<Input>, call: CallOptions) => Promise<Uint8Array[]>>
+>;
 
 export interface StreamContext {
   /** Aborted when the caller disconnects. */
@@ -68,7 +74,8 @@ export interface HotStream {
 export function hotCall<Input extends DescMessage, Output extends DescMessage>(
   method: DescMethodUnary<Input, Output>,
   run: (request: MessageShape<Input>, call: CallOptions) => Promise<MessageShape<Output>>,
+  encoded?: EncodedRuns<Input>,
 ): HotCall {
   // The type of a list of calls can't express that `run` takes messages of `method.input`.
-  return { method, run: run as unknown as HotCall["run"] };
+  return { method, run: run as unknown as HotCall["run"], encoded: encoded as HotCall["encoded"] };
 }

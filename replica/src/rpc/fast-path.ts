@@ -6,7 +6,7 @@ import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import type { HeaderFields, StreamHandler } from "@rstore/proto/http2/types";
 import type { MethodMetrics } from "../metrics.ts";
-import { ReplicaError } from "../runtime/replica-api.ts";
+import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import type { RequestContext } from "../runtime/request-context.ts";
 import { type AdmittedRequest, envelopeBytes } from "./admission.ts";
 import { answerHeaders } from "./answer-headers.ts";
@@ -23,8 +23,8 @@ import {
   connectErrorBody,
   decodeGrpcRequest,
   decodeMessage,
-  encodeGrpcResponse,
   grpcErrorTrailers,
+  joinGrpcResponse,
 } from "./unary-wire.ts";
 
 export interface FastPathOptions
@@ -32,13 +32,16 @@ export interface FastPathOptions
   readonly apis: readonly Pick<ClientApi, "hotCalls" | "isHot" | "errorFrom">[];
 }
 
+/** A message, or its encoded parts. */
+type FastResponse = MessageShape<DescMessage> | Uint8Array[];
+
 interface Method {
   /** Service and method, such as `rstore.v1.KvService/Put`. */
   readonly name: string;
   readonly metrics: MethodMetrics;
   readonly input: DescMessage;
   readonly output: DescMessage;
-  readonly run: HotCall["run"];
+  readonly run: (request: MessageShape<DescMessage>, call: CallOptions) => Promise<FastResponse>;
   readonly isHot: ClientApi["isHot"] | undefined;
   readonly errorFrom: ErrorDialect;
 }
@@ -67,13 +70,13 @@ export class FastPath {
     }
   }
 
-  #add({ method, run }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
+  #add({ method, run, encoded }: HotCall, { isHot, errorFrom }: FastPathOptions["apis"][number]): void {
     this.#methods.set(`/${method.parent.typeName}/${method.name}`, {
       name: `${method.parent.typeName}/${method.name}`,
       metrics: this.#options.metrics.method(method.parent.typeName, method.name),
       input: method.input,
       output: method.output,
-      run,
+      run: encoded?.binary ?? run,
       isHot,
       errorFrom,
     });
@@ -172,7 +175,7 @@ class FastCall implements StreamHandler {
     if (this.#answered) return;
     const { method, protocol, timeoutMs, context } = this.#request;
     this.#admitted!.received();
-    let work: Promise<MessageShape<DescMessage>>;
+    let work: Promise<FastResponse>;
     try {
       const decode = protocol === "grpc" ? decodeGrpcRequest : decodeMessage;
       const message = decode(method.input, this.#takeBody());
@@ -206,16 +209,14 @@ class FastCall implements StreamHandler {
     return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
   }
 
-  #succeed(response: MessageShape<DescMessage>): void {
+  #succeed(response: FastResponse): void {
     this.#worked();
     const { method, protocol } = this.#request;
     if (this.#closed) return;
     try {
-      if (protocol === "grpc") {
-        this.#respond(grpcHeaders, encodeGrpcResponse(method.output, response), okTrailers);
-      } else {
-        this.#respond(connectHeaders, asBuffer(toBinary(method.output, response)));
-      }
+      const parts = Array.isArray(response) ? response : [toBinary(method.output, response)];
+      if (protocol === "grpc") this.#respond(grpcHeaders, joinGrpcResponse(parts), okTrailers);
+      else this.#respond(connectHeaders, parts.length === 1 ? asBuffer(parts[0]!) : Buffer.concat(parts));
     } catch (thrown) {
       this.#fail(this.#connectError(thrown));
       return;

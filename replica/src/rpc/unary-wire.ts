@@ -10,6 +10,7 @@ import { setTrailerStatus } from "@connectrpc/connect/protocol-grpc";
 
 const envelopeHeaderBytes = 5;
 const compressedFlag = 1;
+const emptyEnvelope = new Uint8Array(envelopeHeaderBytes);
 
 export function decodeMessage<Desc extends DescMessage>(desc: Desc, bytes: Uint8Array): MessageShape<Desc> {
   try {
@@ -61,6 +62,13 @@ export function encodeEnvelope(bytes: Uint8Array, flags: number): Buffer {
   body[0] = flags;
   body.writeUInt32BE(bytes.length, 1);
   body.set(bytes, envelopeHeaderBytes);
+  return body;
+}
+
+/** Puts the parts of an encoded message into a gRPC envelope. */
+export function joinGrpcResponse(parts: readonly Uint8Array[]): Buffer {
+  const body = Buffer.concat([emptyEnvelope, ...parts]);
+  body.writeUInt32BE(body.length - envelopeHeaderBytes, 1);
   return body;
 }
 
