@@ -43,6 +43,28 @@ test("the time for encoding does not count against the deadline of a read", asyn
   });
 });
 
+test.each([
+  ["does not count for a long list that takes turns with it", 1_000_000, "fulfilled"],
+  ["counts for a read without a place", 0, "rejected"],
+])("the time for encoding another list %s", async (_, bytes, status) => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const answers = new Answers(10_000_000);
+  await answers.read(queues, { deadlineMs: 100 }, async (answer) => {
+    answer.take(bytes);
+    await answer.turn();
+    const [turn] = await Promise.allSettled([
+      answer.turn(),
+      answers.read(queues, { deadlineMs: 100 }, async (other) =>
+        other.untimed(() => now.mockReturnValue(500)),
+      ),
+    ]);
+    expect(turn.status).toBe(status);
+    now.mockReturnValue(600);
+    await expect(answer.turn()).rejects.toThrow("the deadline passed");
+  });
+});
+
 const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
 
 function callsOf(leases: LeaseReads): LeaseCalls {

@@ -13,12 +13,18 @@ const PAGE_MAX_ITEMS = 1000;
 
 type Queues = Pick<StateReads, "takeRangePlace" | "openScan">;
 
+/** The time that all responses have spent on encoding while they were read. */
+interface EncodingTime {
+  totalMs: number;
+}
+
 /**
  * The responses that are being read, in several turns of the event loop. Their length is not limited, but their memory is,
  * for all callers together. A complete response is counted by rpc/admission.ts.
  */
 export class Answers {
   readonly #maxBytes: number;
+  readonly #encoding: EncodingTime = { totalMs: 0 };
   #bytes = 0;
 
   constructor(maxBytes: number) {
@@ -30,7 +36,7 @@ export class Answers {
     { deadlineMs }: CallOptions,
     run: (answer: Answer) => Promise<T>,
   ): Promise<T> {
-    const answer = new Answer(queues, deadlineMs, (bytes) => this.#take(answer, bytes));
+    const answer = new Answer(queues, deadlineMs, this.#encoding, (bytes) => this.#take(answer, bytes));
     try {
       return await run(answer);
     } finally {
@@ -57,15 +63,17 @@ export class Answers {
 export class Answer {
   bytes = 0;
   #deadlineMs: number;
+  readonly #encoding: EncodingTime;
   readonly #take: (bytes: number) => void;
   readonly #queues: Queues;
   #leave: (() => void) | undefined;
   #scanTurn: (() => Promise<void>) | undefined;
   #turnMs = performance.now();
 
-  constructor(queues: Queues, deadlineMs: number, take: (bytes: number) => void) {
+  constructor(queues: Queues, deadlineMs: number, encoding: EncodingTime, take: (bytes: number) => void) {
     this.#queues = queues;
     this.#deadlineMs = deadlineMs;
+    this.#encoding = encoding;
     this.#take = take;
   }
 
@@ -88,7 +96,9 @@ export class Answer {
   untimed(encode: () => void): void {
     const startMs = performance.now();
     encode();
-    this.#deadlineMs += performance.now() - startMs;
+    const spentMs = performance.now() - startMs;
+    this.#deadlineMs += spentMs;
+    this.#encoding.totalMs += spentMs;
   }
 
   leavePlace(): void {
@@ -103,7 +113,10 @@ export class Answer {
       this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#deadlineMs);
     }
     this.#scanTurn ??= this.#queues.openScan(this.#deadlineMs);
+    const encodedMs = this.#encoding.totalMs;
     await (this.#leave === undefined ? this.#scanTurn() : turn());
+    // Lists with a place take turns. If the encoding of the others counted, they would all time out together.
+    if (this.#leave !== undefined) this.#deadlineMs += this.#encoding.totalMs - encodedMs;
     this.#turnMs = performance.now();
     if (this.#turnMs < this.#deadlineMs) return;
     throw new ReplicaError(
