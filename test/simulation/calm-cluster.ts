@@ -1,4 +1,5 @@
 import type { PutOperation } from "@rstore/replica/internal/apply/operation";
+import { limits } from "@rstore/replica/internal/runtime/limits";
 import { foundCluster } from "./cluster/found-cluster.ts";
 import type { ReplicaCluster } from "./cluster/replica-cluster.ts";
 import type { Slot } from "./cluster/types.ts";
@@ -31,7 +32,7 @@ export function calmShape(members: number): Shape {
       logRetainedBytes: 64 * MiB,
       logPinnedMaxBytes: 512 * MiB,
       compactionMarginEntries: 128,
-      appendMaxBytes: MiB,
+      appendMaxBytes: limits.appendMaxBytes,
       inflightMaxMessages: 128,
       entryMaxOperations: 4096,
       snapshotChunkBytes: MiB / 4,

@@ -174,8 +174,7 @@ export class RawNode {
 
   /** An append to the peer was probably lost: probe for its last matching entry before sending more. */
   peerUnreachable(peer: MemberId): void {
-    const progress = this.#raft.tracker.find(peer);
-    if (progress?.state === "replicate") progress.becomeProbe();
+    this.#raft.tracker.find(peer)?.lostAppends();
   }
 
   /** The connection for appends to the peer has stalled or can't be opened, although that for heartbeats works. */

@@ -44,6 +44,25 @@ test("a leader that receives acknowledgements out of order counts the highest", 
   expect(solo.node.status().members.find((m) => m.id === 2n)).toMatchObject({ match: 5n, next: 6n });
 });
 
+test("a probe carries its entries again only after they were reported as lost", () => {
+  const solo = SoloMember.born([1n, 2n]);
+  solo.lead([2n]);
+  const { node } = solo;
+  const entriesAfterHeartbeat = (): number[] => {
+    node.step({ type: "HeartbeatResponse", from: 2n, to: 1n, term: node.term, readSequence: 0n });
+    return solo.drain().flatMap((sent) => (sent.type === "AppendEntries" ? sent.entries.length : []));
+  };
+  node.peerUnreachable(2n);
+  expect(entriesAfterHeartbeat()).toEqual([0]);
+  node.propose(Buffer.from("a"));
+  expect([entriesAfterHeartbeat(), entriesAfterHeartbeat()]).toEqual([[1], [0]]);
+  node.peerUnreachable(2n);
+  expect([entriesAfterHeartbeat(), entriesAfterHeartbeat()]).toEqual([[1], [0]]);
+  // The response to an empty probe shows that the entry has not arrived.
+  solo.acknowledge(2n, 2n);
+  expect(node.status().members.find(({ id }) => id === 2n)).toMatchObject({ match: 2n, next: 4n });
+});
+
 test("proposals between two Readys are sent in one append of bounded size", () => {
   const solo = SoloMember.born([1n, 2n], [], { appendMaxBytes: 25 });
   solo.lead([2n]);

@@ -49,11 +49,10 @@ function maybeSendAppend(raft: Raft, progress: Progress): boolean {
   if (!hasEntries && !progress.wantsAppend) return false;
   const previousIndex = progress.next - 1n;
   const previousTerm = log.term(previousIndex);
-  // If the window is full, only an empty append is sent, after a heartbeat response. If everything in flight was lost,
-  // the follower rejects that append.
-  const windowIsFull = progress.state === "replicate" && progress.inflights.isFull();
+  // If the window is full, only an empty append is sent, after a heartbeat response. Its response shows whether the
+  // entries in flight were lost. A copy of them after every heartbeat would fill a slow link.
   const entries =
-    hasEntries && !windowIsFull
+    hasEntries && !progress.isWindowFull()
       ? log.slice(progress.next, log.lastIndex + 1n, raft.options.appendMaxBytes)
       : NO_ENTRIES;
   if (previousTerm === undefined || entries === undefined) return maybeSendSnapshot(raft, progress);

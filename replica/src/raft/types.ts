@@ -197,8 +197,8 @@ export interface LogStorage {
   /** Term of an entry, and of `firstIndex() - 1n`. Undefined if compacted or beyond the end. */
   term(index: bigint): bigint | undefined;
   /**
-   * Entries [low, high). Ends early before `maxBytes` of data are exceeded, but returns at least one. Throws if
-   * compacted.
+   * Entries [low, high). Returns at least one, and otherwise at most `maxBytes` of data. It may end at a large entry
+   * although the next one would fit. Throws if compacted.
    */
   entries(low: bigint, high: bigint, maxBytes: number): Entry[];
   /** The snapshot for a follower that needs compacted entries; undefined if there is none. */

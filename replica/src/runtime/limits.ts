@@ -8,8 +8,9 @@ export const limits = {
    * purpose. A former leader must not rush through its timeouts.
    */
   catchUpMaxTicks: 3,
-  /** Most bytes of entries in one message to a follower, and most messages and bytes in flight to it. */
-  appendMaxBytes: 1024 * 1024,
+  /** Most bytes of entries in one message to a follower, unless one entry is larger. A reset loses the message that is arriving. */
+  appendMaxBytes: 256 * 1024,
+  /** Most messages and bytes in flight to a follower. */
   inflightMaxMessages: 128,
   inflightMaxBytes: 16 * 1024 * 1024,
   /** Most bytes of entries that are proposed and not committed. */

@@ -1,7 +1,9 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { FatalError } from "../errors.ts";
 import type { Entry } from "../raft/types.ts";
+import { LmdbLog } from "./lmdb-log.ts";
 import { entryOverheadBytes } from "./log-record.ts";
+import { SegmentLog } from "./segments/segment-log.ts";
 import {
   appliedWrites,
   clusterId,
@@ -142,6 +144,15 @@ describe.each([
       await directory.log.append({ hardState: undefined, entries: entriesOf(1, 200, 1, 100) });
       expect(texts(contents())).toEqual(texts(entriesOf(1, 200, 1, 100)));
       expect(directory.log.term(3n)).toBe(1n);
+    });
+
+    it("does not read a second large entry from disk only to discard it", async () => {
+      await reopen({ logCacheMaxBytes: 1 });
+      await directory.log.append({ hardState: undefined, entries: entriesOf(1, 4, 1, 140_000) });
+      const read = vi.spyOn(segmentLog ? SegmentLog.prototype : LmdbLog.prototype, "read");
+      onTestFinished(() => read.mockRestore());
+      expect(directory.log.entries(1n, 5n, 256_000)).toHaveLength(1);
+      expect(read).toHaveBeenCalledOnce();
     });
 
     it("reads entries of many commits from disk at once", async () => {

@@ -122,6 +122,8 @@ export class RaftLog implements DurableLog {
         if (found.length > 0 && bytes > maxBytes) return found;
         found.push(entry);
       }
+      // Another entry of this size would be read, verified and discarded.
+      if (!cached && bytes + run.at(-1)!.data.byteLength > maxBytes) return found;
       low += BigInt(run.length);
     }
     return found;

@@ -44,7 +44,7 @@ const MiB = 1024 * 1024;
 
 const defaultPeerLimits: PeerLimits = {
   frameMaxBytes: 64 * MiB,
-  frameTargetBytes: 1 * MiB,
+  frameTargetBytes: MiB / 4,
   controlQueueMaxMessages: 4096,
   controlQueueMaxBytes: 4 * MiB,
   bulkQueueMaxMessages: 4096,

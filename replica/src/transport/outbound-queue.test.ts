@@ -30,6 +30,12 @@ describe("outbound queue", () => {
     expect(queue.sizeBytes).toBe(0);
   });
 
+  test("is not filled by empty appends", () => {
+    const queue = new OutboundQueue({ maxMessages: 100, maxBytes: 10_000, frameTargetBytes: 1_000_000 });
+    for (let count = 0; count < 200; count++) queue.push(appendEntries(1n, 2n, []));
+    expect(queue.length).toBe(1);
+  });
+
   test.each([
     ["fewer entries", appendEntries(1n, 2n, [10])],
     ["later entries", appendEntries(1n, 2n, [10, 10], 3n)],

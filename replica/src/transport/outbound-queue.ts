@@ -104,8 +104,8 @@ export class OutboundQueue {
 }
 
 /**
- * Whether `message` carries the entries of `earlier` again. A leader repeats its probe after every heartbeat. On a slow
- * link the copies would delay the following entries by minutes.
+ * Whether `message` makes `earlier` needless. A leader sends an append to a lagging follower after every heartbeat. On a slow
+ * link these would fill the queue.
  */
 function repeats(message: Message, earlier: Message | undefined): boolean {
   return (
@@ -113,7 +113,6 @@ function repeats(message: Message, earlier: Message | undefined): boolean {
     earlier?.type === "AppendEntries" &&
     message.term === earlier.term &&
     message.previousIndex === earlier.previousIndex &&
-    earlier.entries.length > 0 &&
     message.entries.length >= earlier.entries.length
   );
 }

@@ -202,7 +202,7 @@ export const replicationMutations: readonly Mutation[] = [
     rule: "dissertation §10.2.1",
     faults: [],
     file: "raft/replication.ts",
-    search: 'const windowIsFull = progress.state === "replicate" && progress.inflights.isFull();',
-    replace: "const windowIsFull = false;",
+    search: "hasEntries && !progress.isWindowFull()",
+    replace: "hasEntries",
   },
 ];

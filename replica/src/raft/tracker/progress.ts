@@ -23,6 +23,8 @@ export class Progress {
   pendingSnapshotIndex = 0n;
   /** Nothing is sent until the member answers: a probe is in flight, or the window is full. */
   paused = false;
+  /** In state "probe": the entries from `next` on were sent, and are not known to be lost. */
+  isProbeInFlight = false;
   /** An AppendEntries is due even if it carries no entries. */
   wantsAppend = true;
   /** The highest commit index that was sent and that the member can use; below `next`. An empty append raises it. */
@@ -44,9 +46,20 @@ export class Progress {
     return this.state === "snapshot" || this.paused;
   }
 
+  /** Whether the entries in flight must be answered before more are sent. */
+  isWindowFull(): boolean {
+    return this.state === "probe" ? this.isProbeInFlight : this.inflights.isFull();
+  }
+
   /** Whether a log that begins at `firstIndex` can't bring the member up to date. */
   needsSnapshot(firstIndex: bigint): boolean {
     return this.state === "snapshot" || this.next < firstIndex;
+  }
+
+  /** Appends were probably lost. A new connection must get entries first: an empty append would also pass a blocked link (A19). */
+  lostAppends(): void {
+    if (this.state === "replicate") this.becomeProbe();
+    else this.isProbeInFlight = false;
   }
 
   becomeProbe(): void {
@@ -72,6 +85,7 @@ export class Progress {
   #reset(state: ProgressState): void {
     this.state = state;
     this.paused = false;
+    this.isProbeInFlight = false;
     this.pendingSnapshotIndex = 0n;
     this.inflights.reset();
   }
@@ -100,6 +114,7 @@ export class Progress {
     this.next = higher(lower(rejected, hint + 1n), this.match + 1n);
     this.sentCommit = lower(this.sentCommit, this.next - 1n);
     this.paused = false;
+    this.isProbeInFlight = false;
     return true;
   }
 
@@ -111,6 +126,7 @@ export class Progress {
     this.wantsAppend = false;
     if (this.state === "probe") {
       this.paused = true;
+      this.isProbeInFlight ||= lastIndex >= this.next;
     } else {
       if (lastIndex >= this.next) {
         this.next = lastIndex + 1n;
