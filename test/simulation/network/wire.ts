@@ -61,7 +61,10 @@ export class Wire {
     dueUs = Math.round(dueUs);
     this.#sequence += 1;
     this.unreadBytes += sizeBytes;
-    this.isBlocked ||= sizeBytes > packetMaxBytes;
+    if (sizeBytes > packetMaxBytes) {
+      world.coverage.count("network.blocked");
+      this.isBlocked = true;
+    }
     if (this.isBlocked) return;
     this.#queue.push({ body, sizeBytes, sequence: this.#sequence, dueUs });
     if (!this.#scheduled) this.#schedule(dueUs);

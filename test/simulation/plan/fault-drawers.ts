@@ -42,6 +42,8 @@ function stormyLinks(random: Random, calm: LinkWeather): LinkWeather {
     reorderChance: often(0.4, [0.05, 0.3, 0.8], calm.reorderChance),
     corruptChance: often(0.3, [0.01, 0.2], calm.corruptChance),
     bytesPerSecond: random.chance(0.3) ? random.pick([1000, 10_000, 200_000]) : calm.bytesPerSecond,
+    // Most entries of a run are small, so these limits are lower than a real MTU.
+    ...(random.chance(0.15) && { packetMaxBytes: random.pick([300, 1400]) }),
   };
 }
 

@@ -21,6 +21,7 @@ export const counters = [
   "network.reordered",
   "network.corrupted",
   "network.throttled",
+  "network.blocked",
   "network.connection-reset",
   "network.partition-symmetric",
   "network.partition-one-way",
