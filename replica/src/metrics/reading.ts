@@ -18,6 +18,7 @@ export const problemKinds = [
   "directory-lost",
   "directory-denied",
   "certificate",
+  "commit-stalled",
 ] as const;
 
 export type ProblemKind = (typeof problemKinds)[number];

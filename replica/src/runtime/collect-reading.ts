@@ -62,6 +62,7 @@ function problemsOf(
     "directory-lost": !place.isInPlace,
     "directory-denied": !place.isWritable,
     certificate: tls.problems().length > 0,
+    "commit-stalled": member?.isCommitStalled ?? false,
   };
   return (Object.keys(holds) as ProblemKind[]).filter((kind) => holds[kind]);
 }

@@ -37,6 +37,7 @@ export interface ForwarderParts {
 interface SentBatch {
   readonly leader: MemberId;
   readonly writes: readonly QueuedWrite[];
+  readonly sentMs: number;
   /** If another member leads now, the response must arrive by this time. */
   answerByMs: number;
   /** Whether its repeatable writes were queued again for another leader. */
@@ -64,6 +65,12 @@ export class Forwarder {
 
   constructor(parts: ForwarderParts) {
     this.#parts = parts;
+  }
+
+  /** How long the oldest message to the current leader has waited for its response. */
+  unansweredMs(nowMs: number): number {
+    for (const { leader, sentMs } of this.#sent) if (leader === this.#leader) return nowMs - sentMs;
+    return 0;
   }
 
   /** The replica stops. Writes that were sent may have been applied. */
@@ -154,7 +161,8 @@ export class Forwarder {
   ): Promise<void> {
     const { transport, clock, wakeLoop } = this.#parts;
     const window = this.#windowOf(leader);
-    const sent = { leader, writes, answerByMs: Number.POSITIVE_INFINITY, isPassedOn: false };
+    const sentMs = clock.nowMs();
+    const sent = { leader, writes, sentMs, answerByMs: Number.POSITIVE_INFINITY, isPassedOn: false };
     this.#sent.add(sent);
     const deadlineMs = Math.max(...writes.map((write) => write.deadlineMs));
     const passing = this.#pass(leader, writes);

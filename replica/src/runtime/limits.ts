@@ -65,6 +65,10 @@ export const limits = {
   cutOffTimeouts: 3,
   /** A member is not ready when a committed entry has not arrived after this many election timeouts. */
   lagTimeouts: 5,
+  /** A member reports a problem when writes have waited for this many election timeouts, and nothing was committed. */
+  stalledCommitTimeouts: 5,
+  /** Forwarded writes end at their deadlines. The problem outlasts a pause of this many election timeouts before the next one. */
+  waitingWriteRememberedTimeouts: 10,
   /** Time between two compactions that the leader proposes. */
   compactionEveryMs: 10_000,
   /** Number of revision samples, spread over the seconds of history that are kept. */

@@ -14,6 +14,7 @@ import {
 } from "../raft/types.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { ClusterVersion } from "./cluster-version.ts";
+import { CommitWatch } from "./commit-watch.ts";
 import { ElectionWatch } from "./election-watch.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { MemberJobs } from "./member-jobs.ts";
@@ -55,6 +56,7 @@ export class Member {
   readonly #waiters: MemberWaiters;
   #softState: SoftState = { leader: NO_MEMBER, role: "follower" };
   readonly #elections = new ElectionWatch();
+  readonly #commits: CommitWatch;
   readonly #log: MemberLog;
   readonly peers: PeerDirectory;
   readonly clusterVersion: ClusterVersion;
@@ -97,8 +99,7 @@ export class Member {
     });
     this.reads = new LinearizableReads(limits, () => clock.nowMs(), metrics);
     this.readiness = new Readiness({
-      clock,
-      limits,
+      ...parts,
       reads: this.reads,
       electionTimeoutMs,
       lacksRoomForSnapshot: () => this.snapshots.receiver.lacksRoom,
@@ -134,6 +135,7 @@ export class Member {
       this.loop.schedule();
       return proposed;
     });
+    this.#commits = new CommitWatch(limits, electionTimeoutMs);
     this.#ownMembership = new OwnMembership(parts);
     this.loop = new RaftLoop({
       node: this.node,
@@ -225,6 +227,11 @@ export class Member {
       sinceMs !== undefined &&
       clock.nowMs() - sinceMs >= limits.stalledWriteTimeouts * config.electionTimeoutMs
     );
+  }
+
+  /** False without a leader, which is a problem of its own. */
+  get isCommitStalled(): boolean {
+    return this.#commits.isStalled && this.#leaderContact === "reachable";
   }
 
   /** The other voters to which this voter or learner has no connection. Followers need each other only in an election. */
@@ -402,6 +409,15 @@ export class Member {
     this.#waiters.leader.check(clock.nowMs());
   }
 
+  #watchCommits(nowMs: number): void {
+    const { committed, lastIndex } = this.node.log;
+    // A leader refuses some writes at once, without an entry. So a forwarded write counts only when its response is late.
+    const writesWait = this.isLeader
+      ? lastIndex > committed
+      : this.writes.forwardUnansweredMs(nowMs) >= this.#parts.config.electionTimeoutMs;
+    this.#commits.turnEnded(nowMs, { term: this.node.term, committed, writesWait });
+  }
+
   /** Returns the time of the next work, if nothing happens before. */
   #turnEnded(nowMs: number): number {
     const { limits } = this.#parts;
@@ -416,6 +432,7 @@ export class Member {
     this.#waiters.check(nowMs);
     this.proposals.dropOlderTerms(this.machine.appliedIndex, this.machine.applier.appliedTerm);
     this.writes.turnEnded(nowMs);
+    this.#watchCommits(nowMs);
     this.watches.turnEnded();
     this.time.follow();
     this.machine.tick(nowMs);

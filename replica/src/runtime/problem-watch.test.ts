@@ -61,6 +61,7 @@ test.each([
   ["no leader is known", "removed from the cluster", false],
   ["no leader is known", "has no connection to the peer port of the leader", false],
   ["has not caught up since its start", "is behind the leader, and catches up by a snapshot", false],
+  ["writes wait, and this member has seen no commit", "no leader is known", false],
   ["no leader is known", "the disk is almost full", true],
 ])('when "%s" gives way to "%s", it is logged as solved: %s', (before, after, isSolved) => {
   const ids: string[] = [];

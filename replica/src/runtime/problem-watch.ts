@@ -15,6 +15,9 @@ const subjects: readonly RegExp[] = [
   /^this replica is the only voter of its cluster/,
   /^(the disk is almost full|the store has reached its quota)/,
   new RegExp(
+    `^(writes wait|no leader is known|has no connection to|this member ${problemPhrases.diskStalled})`,
+  ),
+  new RegExp(
     `^(no leader is known|has no connection to|has not caught up|is behind the leader|removed from the cluster|the ${problemPhrases.storeLost}|stopping)`,
   ),
 ];

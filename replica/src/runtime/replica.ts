@@ -171,7 +171,7 @@ export class Replica implements ReplicaApi, StateReads {
       other,
       leaks,
       ...disk,
-      this.#stalledDisk(),
+      this.#stalledDisk() ?? this.#stalledCommit(),
     ].filter((problem) => problem !== undefined);
     return [...this.#notServing("all"), ...further, ...(this.#parts.hostProblems?.() ?? [])];
   }
@@ -197,6 +197,14 @@ export class Replica implements ReplicaApi, StateReads {
       ? "too many files are open. Raise the limit of open files, or lower --connections-max"
       : `${FAILED_DISK_ADVICE}, unless its log has cpu.low or memory.low`;
     return `this member ${problemPhrases.diskStalled} for more than ${allowedMs / 1000} s, so it stores nothing: ${advice}`;
+  }
+
+  /** The member stays ready: it serves reads, and all members may have this problem at once. */
+  #stalledCommit(): string | undefined {
+    if (this.#lifecycle.member?.isCommitStalled !== true) return undefined;
+    const { config, limits } = this.#parts;
+    const allowedMs = limits.stalledCommitTimeouts * config.electionTimeoutMs;
+    return `writes wait, and this member has seen no commit for more than ${allowedMs / 1000} s: check the disks of the members and the network between them (MTU), see docs/runbooks/requests.md#rstoreproposalsstalled`;
   }
 
   #notServing(cuts: Cuts): readonly string[] {

@@ -61,6 +61,10 @@ export class WritePath {
     this.#forwarder.leaderIs(leader, nowMs);
   }
 
+  forwardUnansweredMs(nowMs: number): number {
+    return this.#forwarder.unansweredMs(nowMs);
+  }
+
   /** Called at the end of each turn of the loop. */
   turnEnded(nowMs: number): void {
     const { queue, isLeader, limits } = this.#parts;
