@@ -20,7 +20,8 @@ kubectl rollout restart statefulset/example
 \`\`\`
 
 - With an invalid value, the first new pod does not start, and \`Degraded\` says why. A store of one or two is then down. Correct the value, and run both commands again.
-- **The variable is lost when you change \`spec.storage.size\`** or create the store again. Set it again then.
+- **The variable is lost when you change \`spec.storage.size\`** or create the store again. After a change of the size, running pods keep it
+  until they are replaced. Set it again when \`kubectl events --for rstore/example\` shows the Warning \`VariablesLost\`: if you set it while volumes still grow, it is lost again.
 - To remove the variable, give its name with a \`-\` at the end, and no value.`;
 
 /** Generates docs/reference/settings.md from the code and from the chart's values. */

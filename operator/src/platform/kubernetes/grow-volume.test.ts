@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { createActWorld } from "../../../testing/fake-act-world.ts";
 import { inputFromScenario } from "../../../testing/scenario.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from "../../kube/objects.ts";
+import type { StepEvent } from "./act-context.ts";
 import { growVolume, renewStatefulSet } from "./grow-volume.ts";
 import { restartAnnotation } from "./restart-request.ts";
 
@@ -35,6 +36,30 @@ it("the StatefulSet is made anew for another size although pods are missing whos
   expect(await renew(3, [0, 1])).toBe(true);
   // Slot 2 has a claim: its pod only has to be created.
   expect(await renew(3, [2])).toBe(false);
+});
+
+/** The Events of a renewal after `kubectl set env` has added these variables. */
+async function eventsOfRenewal(added: readonly string[]): Promise<StepEvent[]> {
+  const { context, client, set } = await createActWorld(inputFromScenario({}));
+  const template = structuredClone(context.wanted.template);
+  template.spec!.containers[0]!.env!.push(...added.map((name) => ({ name, value: "private" })));
+  const volumeClaimTemplates = [{ spec: { resources: { requests: { storage: "4Gi" } } } }];
+  const spec = { ...set().spec!, template, volumeClaimTemplates };
+  const statefulSet = await client.apply<V1StatefulSet>({ ...set(), spec });
+  const pods = new Map([0, 1, 2].map((slot) => [slot, template]));
+  const objects = { ...context.objects, statefulSet, pods };
+  const events: StepEvent[] = [];
+  const event = async (sent: StepEvent) => void events.push(sent);
+  expect(await renewStatefulSet({ ...context, objects, event })).toBe(true);
+  return events;
+}
+
+it("a Warning names the added variables that the new StatefulSet lacks, without their values", async () => {
+  expect(await eventsOfRenewal([])).toEqual([]);
+  const events = await eventsOfRenewal(["RSTORE_DISK_DEADLINE_MS", "NODE_DEBUG"]);
+  const note = expect.stringContaining(": RSTORE_DISK_DEADLINE_MS, NODE_DEBUG.");
+  expect(events).toEqual([{ type: "Warning", reason: "VariablesLost", note }]);
+  expect(events[0]?.note).not.toContain("private");
 });
 
 it("a claim whose new size an admission webhook reverts is reported as refused", async () => {

@@ -1,6 +1,6 @@
 import { bytesOf } from "../../api/v1alpha1/quantity.ts";
 import { KubeError } from "../../kube/kube-error.ts";
-import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
+import type { V1PersistentVolumeClaim, V1Pod, V1PodTemplateSpec } from "../../kube/objects.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import type { ActContext } from "./act-context.ts";
 import { claimRef, names, templateHashLabel } from "./names.ts";
@@ -73,7 +73,25 @@ export async function renewStatefulSet(context: ActContext): Promise<boolean> {
   const ref = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: store.namespace, name };
   const { uid = "", resourceVersion = "" } = objects.statefulSet?.metadata ?? {};
   await client.delete(ref, { uid, resourceVersion }, { orphans: true });
+  await reportLostVariables(context);
   return true;
+}
+
+/**
+ * Running pods keep the variables of `kubectl set env`, so the loss would show only when a pod is replaced. The Event
+ * has no values, since they may be secret.
+ */
+async function reportLostVariables(context: ActContext): Promise<void> {
+  const { store, objects, wanted } = context;
+  const own = variablesOf(wanted.template);
+  const lost = variablesOf(objects.statefulSet?.spec?.template).filter((name) => !own.includes(name));
+  if (lost.length === 0) return;
+  const note = `the StatefulSet is recreated for the new volume size, without the variables that were added to it: ${lost.join(", ")}. Running pods keep them until they are replaced. Set them again with kubectl set env statefulset/${names.statefulSet(store)}`;
+  await context.event({ type: "Warning", reason: "VariablesLost", note });
+}
+
+function variablesOf(template: V1PodTemplateSpec | undefined): string[] {
+  return (template?.spec?.containers ?? []).flatMap(({ env = [] }) => env.map(({ name }) => name));
 }
 
 const fileSystemGraceMs = 5 * 60_000;
