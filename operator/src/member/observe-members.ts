@@ -67,6 +67,7 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const disk = {
     ...(full && { full }),
     ...(isDiskStalled(status) && { isDiskStalled: true }),
+    ...(hasProblem(status, "commitStalled") && { isCommitStalled: true }),
     ...(directory && { directory }),
     ...(hasProblem(status, "storeLost") && { isStoreLost: true }),
   };

@@ -167,6 +167,8 @@ export type Report =
       readonly full?: "quota" | "disk";
       /** The write that is in progress has taken more than 1.5 election timeouts. */
       readonly isDiskStalled?: boolean;
+      /** Writes have waited for five election timeouts, and nothing was committed. */
+      readonly isCommitStalled?: boolean;
       /** The data directory is gone, or the replica may not write to it. It serves with its open files until it needs a new one. */
       readonly directory?: "lost" | "denied";
       /** The replica has started without its store, and has no vote until a peer has sent it a copy. */

@@ -38,7 +38,7 @@ import {
   planStops,
 } from "./slots.ts";
 import { findSharedNode } from "./spread.ts";
-import { findStalledDisks } from "./stalled-disks.ts";
+import { findStalledWrites } from "./stalled-writes.ts";
 import type { Step } from "./step.ts";
 import { explainTwoClusters } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
@@ -67,7 +67,7 @@ export function plan(input: PlanInput): Plan {
     : [
         ...findUnusableDirectories(view),
         ...findFullStore(view),
-        ...findStalledDisks(view),
+        ...findStalledWrites(view),
         ...findUnreportedNodes(view),
         ...(input.findings ?? []),
       ];

@@ -3,6 +3,7 @@
  * may run different versions.
  */
 export const problemPhrases = {
+  commitStalled: "has seen no commit",
   diskAlmostFull: "disk is almost full",
   diskStalled: "has not completed a write",
   directoryLost: "was deleted, unmounted or replaced",

@@ -204,7 +204,7 @@ export class Replica implements ReplicaApi, StateReads {
     if (this.#lifecycle.member?.isCommitStalled !== true) return undefined;
     const { config, limits } = this.#parts;
     const allowedMs = limits.stalledCommitTimeouts * config.electionTimeoutMs;
-    return `writes wait, and this member has seen no commit for more than ${allowedMs / 1000} s: check the disks of the members and the network between them (MTU), see docs/runbooks/requests.md#rstoreproposalsstalled`;
+    return `writes wait, and this member ${problemPhrases.commitStalled} for more than ${allowedMs / 1000} s: check the disks of the members and the network between them (MTU), see docs/runbooks/requests.md#rstoreproposalsstalled`;
   }
 
   #notServing(cuts: Cuts): readonly string[] {

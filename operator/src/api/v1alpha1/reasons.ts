@@ -295,6 +295,11 @@ const degraded = {
       "A write to the disk has taken more than 1.5 election timeouts on the leader, on so many voters that the others are no majority, or on any voter while there is no leader. Writes are slow, or time out and may still be applied. The status shows one moment, so this reason can come and go, and an idle store does not show it.",
     action: "See [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
   },
+  WritesStalled: {
+    meaning:
+      "The leader has entries, and has committed none for five election timeouts, for example because the network drops large packets. Reads may succeed. Writes time out, and may still be applied.",
+    action: "See [RstoreProposalsStalled](../runbooks/requests.md#rstoreproposalsstalled).",
+  },
   DirectoryLost: {
     meaning:
       "The data directory of a running member, or a file of its log or store, was deleted, unmounted or replaced. The member serves with its open files, and loses its data when it ends, which can happen at any time.",

@@ -41,3 +41,19 @@ conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0, 1, 2"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True DiskStalled: writes and elections are slow or fail, because they wait for the disk of slots 0, 2: look at the disks, and at `rstore status`"
+---
+title: "a leader that commits nothing is reported, although no disk is stalled"
+given:
+  configuration: { voters: a b c, leader: b }
+  slots: [ { says: member a }, { says: no-commit b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True WritesStalled: writes wait, and the leader in slot 1 commits nothing: look at the network between the members (MTU), and at `rstore status`"
+---
+title: "stalled disks explain why the leader commits nothing"
+given:
+  configuration: { voters: a b c, leader: a }
+  slots: [ { says: no-commit a }, { says: stalled b }, { says: stalled c } ]
+steps: []
+conditions:
+  Degraded: "True DiskStalled: writes are slow or time out, because they wait for the disk of slots 1, 2: look at the disks, and at `rstore status`"
