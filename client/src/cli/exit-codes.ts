@@ -27,6 +27,13 @@ export class CliError extends Error {
   }
 }
 
+/** An error of the store with a message that names the failed key. It keeps the exit code and advice of that error. */
+export class KeyError extends CliError {
+  constructor(message: string, cause: RstoreError) {
+    super(exitCodeFrom(cause), message, { cause });
+  }
+}
+
 /**
  * The message of an error. Replicas and the client library write lease ids as decimal numbers. The command line uses
  * hexadecimal digits.
@@ -147,6 +154,7 @@ export function isPeerPortUnreached(error: RstoreError): boolean {
 
 /** Advice for the user, where the message itself contains none. */
 export function adviceFrom(error: unknown): string | undefined {
+  if (error instanceof KeyError) return adviceFrom(error.cause);
   if (!(error instanceof RstoreError)) return undefined;
   if (error.facts.subject === peerPortSubject) return peerRefusalAdvice(error) ?? peerPortAdvice;
   if (isConnectionError(error)) return connectionAdvice(error) ?? noReplicaAdvice(error);

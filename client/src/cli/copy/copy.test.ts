@@ -480,6 +480,12 @@ describe("an import", () => {
       });
   });
 
+  test("prints the advice for the error of a write after its line and key", async () => {
+    to.hooks.operation = () => operationError(Reason.UNSUPPORTED_VERSION, Outcome.NOT_APPLIED);
+    const { stderr } = await rstore(to, ["import"], { stdin: '{"key":"a","value":"x"}' });
+    expect(stderr).toMatch(/line 1: key a: .*\nrstore: `rstore status` shows the cluster version/);
+  });
+
   test("names the refused key of a line with many keys, and counts those that were written", async () => {
     to.hooks.operation = ({ operation }) =>
       operation.case === "put" && Buffer.from(operation.value.key).toString() === "b"

@@ -6,7 +6,7 @@ import { refuseSeveralClusters } from "../ask-replicas.ts";
 import { codeOfSignal, takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
 import { printable } from "../encoding.ts";
-import { CliError, exitCodeFrom, exitCodes } from "../exit-codes.ts";
+import { CliError, exitCodeFrom, exitCodes, KeyError } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { lineError, textLines } from "../text-lines.ts";
 import { ImportCluster } from "./import-cluster.ts";
@@ -203,11 +203,11 @@ function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts,
 
 function stopped(error: unknown, name: string, { failedLine, failedKey }: PutWindow, rest: string): unknown {
   if (failedKey !== undefined && error instanceof RstoreError) {
-    // The line is not the cause, and the error of the store comes with advice.
+    // The line is not the cause.
     if (rest === "" && exitCodeFrom(error) === exitCodes.unavailable) return error;
     const key = shortened(printable(failedKey, "utf8"), shownKeyMaxCharacters);
     const message = `${name}, line ${failedLine}: key ${key}: ${error.message}${rest}`;
-    return new CliError(exitCodeFrom(error), message, { cause: error });
+    return new KeyError(message, error);
   }
   if (error instanceof CliError)
     return new CliError(error.exitCode, `${error.message}${rest}`, { cause: error });

@@ -523,6 +523,15 @@ test("a write that rstore refuses is reported with the whole key", async () => {
   expect((await run("--prefix", "app/")).stderr).toContain("key app/a: ");
 });
 
+test("a write that fails at an old replica is reported with the advice to check its version", async () => {
+  from.put("a", "1");
+  to.hooks.batch = async ({ operations }) => {
+    if (operations.some(({ operation }) => operation.case === "put"))
+      throw new ConnectError("not found", Code.Unimplemented);
+  };
+  expect((await run()).stderr).toMatch(/key a: .*\nrstore: the replicas are older than this command/);
+});
+
 test("a user who may not read all keys is told to give a prefix, unless there is one", async () => {
   from.onRange = () => {
     throw new ConnectError("etcdserver: permission denied", Code.PermissionDenied);

@@ -5,7 +5,7 @@ import type { Keyspace } from "../../keyspace.ts";
 import type { KeyValue } from "../../types.ts";
 import { PutWindow } from "../copy/put-window.ts";
 import { printable } from "../encoding.ts";
-import { CliError, exitCodeFrom } from "../exit-codes.ts";
+import { KeyError } from "../exit-codes.ts";
 import { type EtcdKey, type EtcdRange, type StoredKey, withOwnBytes } from "./etcd-range.ts";
 import { KeyList } from "./key-list.ts";
 import type { LeaseCopies } from "./lease-copies.ts";
@@ -372,9 +372,9 @@ export class Mirror {
     }
   }
 
-  #errorOfKey(key: Uint8Array, error: RstoreError): CliError {
+  #errorOfKey(key: Uint8Array, error: RstoreError): KeyError {
     const name = printable(Buffer.concat([this.#options.range.prefix, key]), "utf8");
-    return new CliError(exitCodeFrom(error), `key ${name}: ${error.message}`, { cause: error });
+    return new KeyError(`key ${name}: ${error.message}`, error);
   }
 }
 
