@@ -198,6 +198,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Only after this text does Go's client repeat a write on another member.",
   },
   {
+    call: "A call of Patroni at such a replica, except MemberList",
+    etcd: "a removed member ends",
+    rstore: "the response ends one byte early, and Patroni logs `IncompleteRead`",
+    reason: "Patroni 3.0 goes to another member only if a connection breaks.",
+  },
+  {
     call: "Authenticate at such a replica, or at a member without a leader",
     etcd: "a member without a leader: `request timed out`",
     rstore:

@@ -28,6 +28,8 @@ export interface EtcdHarness {
   fill(isFull: boolean): void;
   /** Sets whether the member reports that it has had no leader for three election timeouts. */
   cutOff(isCutOff: boolean): void;
+  /** Fails all further calls, as a replica without a member does. */
+  refuse(error: Error): void;
   close(): Promise<void>;
 }
 
@@ -77,6 +79,11 @@ export async function startEtcdHarness(
     },
     cutOff(cut) {
       isCutOff = cut;
+    },
+    refuse(error) {
+      lone.lifecycle.expectMember = () => {
+        throw error;
+      };
     },
     async close() {
       await server.close(0);

@@ -6,10 +6,10 @@ import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import { canceledCode, deadlineFrom } from "./deadline.ts";
 import { requestTooLarge } from "./errors.ts";
+import { failOver } from "./fail-over.ts";
 import {
   abortRequest,
   contentLength,
-  endConnection,
   type NodeRequest,
   type NodeResponse,
   refuseBody,
@@ -82,9 +82,8 @@ async function exchange(
   const closed = new Promise((resolve) => response.once("close", resolve));
   try {
     const options = callOptions(deadlineFrom(arrivedMs, undefined, limits), context);
-    const { refusal, ...counted } = await run(method, { request, admitted, options }, to);
-    if (isWithoutMember(refusal)) endConnection(response);
-    admitted.answered(send(counted));
+    const { refusal, answer, code } = await run(method, { request, admitted, options }, to);
+    admitted.answered(send({ answer: failOver(refusal, answer, request, response), code }));
     await closed;
   } finally {
     admitted.leave();
@@ -102,15 +101,6 @@ async function run(
     if (refusal instanceof CallerLeft) return { answer: { status: 499, body: "" }, code: canceledCode };
     return { ...method.refuse(refusal, to), refusal };
   }
-}
-
-/**
- * Whether the replica can't serve any request. A caller that keeps its connection would stay with it, although the
- * Service or load balancer in between has other replicas.
- */
-function isWithoutMember(refusal: unknown): boolean {
-  if (!(refusal instanceof ReplicaError)) return false;
-  return refusal.reason === "member-removed" || refusal.reason === "not-initialized";
 }
 
 /** The caller has disconnected before the end of its body. This must not count as a failure of the store. */

@@ -4,6 +4,7 @@ import { ReplicaError } from "../runtime/replica-api.ts";
 import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import { canceledCode } from "./deadline.ts";
+import { failOver } from "./fail-over.ts";
 import { abortRequest, type NodeRequest, type NodeResponse, refuseBody } from "./node-request.ts";
 import { sendAnswer } from "./plain-answer.ts";
 import type { CountedAnswer, PlainMethod, PlainOptions, PlainRequest } from "./plain-exchange.ts";
@@ -72,7 +73,7 @@ class PlainStream {
       ? streams.refusal()
       : admission.enter(this.#arrivedMs, () => abortRequest(this.#request));
     if (admitted instanceof ReplicaError) {
-      this.#finish(this.#method.refuse(admitted, to, false), to);
+      this.#refuse(admitted, to);
       return;
     }
     streams.open++;
@@ -98,7 +99,7 @@ class PlainStream {
       }
     } catch (thrown) {
       if (this.#closed.signal.aborted) this.#count(canceledCode, to);
-      else this.#finish(this.#method.refuse(thrown, to, response.headersSent), to);
+      else this.#refuse(thrown, to);
       return;
     }
     this.#count(this.#closed.signal.aborted ? canceledCode : "ok", to);
@@ -109,7 +110,8 @@ class PlainStream {
     return this.#response.write(part());
   }
 
-  #finish({ answer, code }: CountedAnswer, to: ReportTo): void {
+  #refuse(thrown: unknown, to: ReportTo): void {
+    const { answer, code } = this.#method.refuse(thrown, to, this.#response.headersSent);
     this.#count(code, to);
     if (this.#response.headersSent) {
       this.#response.end(`${answer.body}\n`);
@@ -117,7 +119,11 @@ class PlainStream {
     }
     refuseBody(this.#request, this.#response);
     const headers = { ...answer.headers, [requestIdHeader]: to.request?.id ?? "" };
-    sendAnswer(this.#response, { ...answer, headers }, false);
+    sendAnswer(
+      this.#response,
+      failOver(thrown, { ...answer, headers }, this.#request, this.#response),
+      false,
+    );
   }
 
   #headers({ request }: ReportTo): Record<string, string> {
