@@ -3,7 +3,7 @@ import { EventEmitter, once } from "node:events";
 import type { Socket } from "node:net";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { Backlog } from "./backlog.ts";
-import { Connection } from "./connection.ts";
+import { Connection, connectWith } from "./connection.ts";
 import { defaultConnectionOptions, type Session } from "./session.ts";
 import { clientOf, ends, replica } from "./testing/client-harness.ts";
 import type { FakeHooks } from "./testing/fake-replica.ts";
@@ -127,6 +127,45 @@ test("a ping that takes the usual round trip of a distant replica is no backlog"
   expect(sockets).toHaveLength(2);
 });
 
+describe("a silent connection is closed", () => {
+  test.each([
+    { when: "on an idle link", arrivals: 0, laterMs: 0, silenceMs: 2_000 },
+    { when: "if only one response has crossed a ping", arrivals: 2, laterMs: 0, silenceMs: 2_000 },
+    { when: "if another connection fills the link", arrivals: 3, laterMs: 0, silenceMs: 5_000 },
+    { when: "if the link is no longer full", arrivals: 3, laterMs: 8_000, silenceMs: 2_000 },
+  ])("after $silenceMs ms $when", async ({ arrivals, laterMs, silenceMs }) => {
+    const [busy, silent] = await twoSessions();
+    read(busy).catch(() => {});
+    await trickle(arrivals);
+    await vi.advanceTimersByTimeAsync(laterMs);
+    read(silent).catch(() => {});
+    await vi.advanceTimersByTimeAsync(silenceMs - pingIntervalMs);
+    expect(silent.usable).toBe(true);
+    await vi.advanceTimersByTimeAsync(pingIntervalMs);
+    expect(silent.usable).toBe(false);
+  });
+
+  test("even if the link stays full", async () => {
+    const [busy, silent] = await twoSessions();
+    for (const session of [busy, silent]) read(session).catch(() => {});
+    await trickle(10);
+    expect([busy.usable, silent.usable]).toEqual([true, false]);
+  });
+
+  /** Both belong to one client. The second one receives nothing. */
+  async function twoSessions(): Promise<[Session, Session]> {
+    const connectTo = connectWith();
+    const open = async () => {
+      const connection = connectTo((await replica({ kv })).url, () => {}) as Connection;
+      ends.push(() => connection.close());
+      return connection.open();
+    };
+    const sessions: [Session, Session] = [await open(), await open()];
+    sockets[1]!.pause();
+    return sessions;
+  }
+});
+
 describe("the bypass connection", () => {
   async function withBacklog(hooks: FakeHooks = { lease }) {
     const connected = await connect({ kv, ...hooks });
@@ -156,6 +195,26 @@ describe("the bypass connection", () => {
     await renew(session);
     await renew(session);
     expect(sockets).toHaveLength(2);
+  });
+
+  test("takes an urgent call that began before the backlog was noticed", async () => {
+    const { connection } = await connect({ kv, lease });
+    const session = await connection.open();
+    read(session).catch(() => {});
+    const renewal = renew(session);
+    await trickle(2);
+    expect(sockets).toHaveLength(2);
+    await expect(renewal).resolves.not.toHaveLength(0);
+    await trickle(1);
+    expect(connection.inflight).toBe(session.inflight);
+  });
+
+  test("is not opened for an urgent call that has ended", async () => {
+    const session = await (await connect({ kv, lease })).connection.open();
+    await renew(session);
+    read(session).catch(() => {});
+    await trickle(2);
+    expect(sockets).toHaveLength(1);
   });
 
   test("is not opened after the usual connection was idle", async () => {

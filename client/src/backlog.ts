@@ -17,6 +17,14 @@ export class Backlog {
     return this.#exists;
   }
 
+  /**
+   * Whether data has arrived in two intervals while the present ping is late. One is not enough, because the last response
+   * of a failed replica can cross the ping.
+   */
+  isLasting(roundTripChecks: number): boolean {
+    return (this.#checks ?? 0) >= roundTripChecks + 2;
+  }
+
   /** To be called when the connection is idle. Short calls cause no checks, so no ping would end the backlog. */
   clear(): void {
     this.#exists = false;

@@ -1,4 +1,5 @@
 import { clientClosed, closedError } from "./close-cause.ts";
+import { Congestion } from "./congestion.ts";
 import { type ConnectionOptions, defaultConnectionOptions, Session } from "./session.ts";
 import type {
   CloseCause,
@@ -14,7 +15,8 @@ const streamPingIntervalMs = 1_000;
 
 /** Creates HTTP/2 connections to replicas. */
 export function connectWith(options: Partial<ConnectionOptions> = {}): Connect {
-  return (url, onSilent) => new Connection(url, options, onSilent);
+  const congestion = new Congestion();
+  return (url, onSilent) => new Connection(url, { congestion, ...options }, onSilent);
 }
 
 /**

@@ -7,6 +7,7 @@ import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
 import { Backlog } from "./backlog.ts";
 import { clientClosed } from "./close-cause.ts";
+import type { Congestion } from "./congestion.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { connectionSubject } from "./errors.ts";
@@ -28,6 +29,8 @@ export interface ConnectionOptions {
   /** The content type of requests. */
   readonly contentType: string;
   readonly tls?: TlsOptions;
+  /** Shared by the connections of a client. */
+  readonly congestion?: Congestion;
 }
 
 export const defaultConnectionOptions: ConnectionOptions = {
@@ -69,6 +72,8 @@ export class Session implements Channel {
   readonly #events: SessionEvents;
   readonly #backlog = new Backlog((answered) => this.#sendPing(answered));
   readonly #streams = new Set<StreamOptions>();
+  /** Urgent calls in progress send a copy when a backlog is noticed, which is two intervals after its start. */
+  readonly #unsentCopies = new Set<() => void>();
   /** Accepts no more calls. */
   #isRetired = false;
   #failure = "the connection was closed";
@@ -164,10 +169,17 @@ export class Session implements Channel {
 
   call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
     const usual = this.#call(path, body, options);
-    if (options.isUrgent !== true || !this.#backlog.exists) return usual;
+    if (options.isUrgent !== true) return usual;
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
     // The call is sent on both connections, because a new one may be even slower, or may be refused.
-    const bypassing = this.#events.openBypass().then((bypass) => bypass.#call(path, body, options));
-    return Promise.race([usual, bypassing.catch(() => usual)]);
+    const sendCopy = (): void => {
+      const copy = this.#events.openBypass().then((bypass) => bypass.#call(path, body, options));
+      copy.then(resolve, () => {});
+    };
+    if (this.#backlog.exists) sendCopy();
+    else this.#unsentCopies.add(sendCopy);
+    usual.finally(() => this.#unsentCopies.delete(sendCopy)).then(resolve, reject);
+    return promise;
   }
 
   #call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -392,7 +404,7 @@ export class Session implements Channel {
       this.#watch = undefined;
       return;
     }
-    const { pingMaxMissed, pingIntervalMs } = this.#options;
+    const { pingMaxMissed, pingIntervalMs, congestion } = this.#options;
     const roundTripIntervals = Math.floor(this.#roundTripMs / pingIntervalMs);
     if (this.#heard) {
       if (this.#dataReads > 0) this.#checkBacklog(roundTripIntervals);
@@ -401,7 +413,8 @@ export class Session implements Channel {
       this.#pingsMissed = 0;
       return;
     }
-    if (this.#pingsMissed >= pingMaxMissed + roundTripIntervals) {
+    const graceIntervals = (congestion?.graceMs ?? 0) / pingIntervalMs;
+    if (this.#pingsMissed >= pingMaxMissed + roundTripIntervals + graceIntervals) {
       this.destroy("the replica does not answer pings");
       return;
     }
@@ -416,6 +429,9 @@ export class Session implements Channel {
   #checkBacklog(roundTripIntervals: number): void {
     this.#backlog.check(roundTripIntervals);
     if (!this.#backlog.exists) return;
+    if (this.#backlog.isLasting(roundTripIntervals)) this.#options.congestion?.observe();
+    for (const sendCopy of this.#unsentCopies) sendCopy();
+    this.#unsentCopies.clear();
     for (const { onBacklog } of this.#streams) onBacklog?.();
   }
 }
