@@ -49,7 +49,7 @@ conditions:
 title: "a replacement is in progress while its learner waits for the leader"
 given:
   configuration: { voters: a b c, learners: c2, leader: a, dead: c, silentLeader: true }
-  budget: { minAvailable: 2, voters: [0, 1] }
+  budget: { minAvailable: 2, voters: [ 0, 1 ] }
   slots:
     - { says: silent 30, ready: true }
     - { says: member b }
