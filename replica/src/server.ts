@@ -142,7 +142,7 @@ export async function startReplica(
   const { allowedOrigins } = config;
   const port = { limits, metrics, listen, etcdListen, tls: tls.clients, requests, log, allowedOrigins };
   const guard = openGuard(replica, config, log);
-  const clientServer = await serveClients(guard, config, () => disk.report.state !== "ok", port);
+  const clientServer = await serveClients(guard, config, { replica, disk, probes }, port);
   replica.readMemory.unsentBytes = clientServer.unsentBytes;
   metrics.readReplica(() => collectReading({ replica, lifecycle, disk, place, tls, clock, transport }));
   probes.serve({ lifecycle, replica, transport }, guard.api);
@@ -250,11 +250,18 @@ function openGuard(replica: Replica, { auditLog }: ReplicaConfig, log: ReplicaEv
 function serveClients(
   { api, logins }: Guard,
   config: ReplicaConfig,
-  isFull: () => boolean,
+  { replica, disk, probes }: { readonly replica: Replica; readonly disk: DiskWatch; readonly probes: Probes },
   port: Omit<ClientServerOptions, "api" | "apis" | "logins">,
 ): Promise<ClientServer> {
   const { limits, metrics, log } = port;
-  const etcd = config.etcdApi ? [createEtcdApi({ api, logins, config, isFull, limits, metrics, log })] : [];
+  const isFull = (): boolean => disk.report.state !== "ok";
+  const memory = {
+    limitBytes: () => probes.resources().memoryBytes,
+    unsentBytes: () => replica.readMemory.unsentBytes(),
+  };
+  const etcd = config.etcdApi
+    ? [createEtcdApi({ api, logins, config, isFull, memory, limits, metrics, log })]
+    : [];
   const apis = [createBackupApi(api, { limits, log }), ...etcd];
   return createClientServer({ api, logins, apis, ...port });
 }

@@ -83,10 +83,11 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "jetcd leaves such a stream behind for each watch that ends, and streams have a limit.",
   },
   {
-    call: "Range, Txn: a list whose keys and values, plus 200 bytes for each key, exceed 256 MiB",
+    call: "Range, Txn: a list whose keys and values, plus 200 bytes for each key, exceed 256 MiB, or that needs more than half of the replica's memory",
     etcd: "returns it",
     rstore: "`ResourceExhausted`",
-    reason: "A response is one message in memory. Read in pages, or raise `--inflight-max-bytes`.",
+    reason:
+      "A response is one message in memory. Read in pages, or raise `--inflight-max-bytes` or the memory limit.",
   },
   {
     call: "Range, Txn: a list by JSON or without a deadline that takes more than 5 s to read",

@@ -1,16 +1,15 @@
 import { compareBytes } from "../mvcc/bytes.ts";
 import type { KeyValue } from "../mvcc/types.ts";
 import type { RangeOperation, SortTarget } from "./operation.ts";
+import { sortInSteps } from "./sort-in-steps.ts";
 
 type Order = Pick<RangeOperation, "sort" | "limit">;
 
 interface Selection {
-  readonly chosen: readonly KeyValue[];
+  readonly chosen: KeyValue[];
   /** Whether there were more rows than the limit. */
   readonly more: boolean;
 }
-
-const NO_ROWS: readonly KeyValue[] = [];
 
 /** Selects the first rows of a sorted range. Equal rows stay in the order in which they were added. */
 export class FirstRows {
@@ -32,25 +31,39 @@ export class FirstRows {
     return true;
   }
 
-  /** Drops and returns the rows beyond the limit, once they are as many as those within it. */
+  /** Whether the rows beyond the limit are as many as those within it. */
+  get isFull(): boolean {
+    return this.#rows.length >= 2 * this.#limit;
+  }
+
+  /** This or `sortInSteps` must precede `trim` and `finish`. */
+  sort(): this {
+    this.#rows.sort(this.#compare);
+    return this;
+  }
+
+  sortInSteps(): Generator<void> {
+    return sortInSteps(this.#rows, this.#compare);
+  }
+
+  /** Drops and returns the rows beyond the limit. */
   trim(): readonly KeyValue[] {
-    if (this.#rows.length < 2 * this.#limit) return NO_ROWS;
-    const dropped = this.#rows.sort(this.#compare).splice(this.#limit);
+    const dropped = this.#rows.splice(this.#limit);
     this.#last = this.#rows.at(-1);
     return dropped;
   }
 
   finish(): Selection {
     const more = this.#last !== undefined || this.#rows.length > this.#limit;
-    return { chosen: this.#rows.sort(this.#compare).slice(0, this.#limit), more };
+    return { chosen: this.#rows.splice(0).slice(0, this.#limit), more };
   }
 }
 
 /** The rows must be in the order of their keys. */
 export function firstRowsOf(rows: readonly KeyValue[], order: Order): Selection {
   const first = new FirstRows(order);
-  for (const row of rows) if (first.add(row)) first.trim();
-  return first.finish();
+  for (const row of rows) if (first.add(row) && first.isFull) first.sort().trim();
+  return first.sort().finish();
 }
 
 function compareRows(a: KeyValue, b: KeyValue, by: SortTarget): number {

@@ -133,3 +133,25 @@ test("a page needs a place later than a list, and leaves it while it counts the 
   expect(held).toEqual([0, 1, 1, 0, 1]);
   expect(places).toBe(0);
 });
+
+test("long lists share a part of the replica's memory, and never make a short one fail", async () => {
+  const mib = 1024 * 1024;
+  let memoryBytes = 600 * mib;
+  let unsentBytes = 0;
+  const answers = new Answers(1000 * mib, { limitBytes: () => memoryBytes, unsentBytes: () => unsentBytes });
+  const list = (encodedMib: number, meanwhile = async () => {}) =>
+    answers.read(queues, call, async ({ memory }) => {
+      for (let at = 0; at < encodedMib; at++) memory.add("encoded", mib);
+      await meanwhile();
+    });
+  await expect(list(151)).rejects.toThrow(`the list needs more than ${300 * mib} bytes`);
+  await list(150, async () => {
+    await expect(list(20)).rejects.toThrow("try again later");
+    await list(10);
+  });
+  await list(150);
+  unsentBytes = mib;
+  await expect(list(150)).rejects.toThrow("try again later");
+  memoryBytes *= 2;
+  await list(200);
+});

@@ -3,6 +3,7 @@ import { limitExceeded } from "../rpc/errors.ts";
 import { limits } from "../runtime/limits.ts";
 import { ITEM_OVERHEAD_BYTES } from "../runtime/read-memory.ts";
 import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
+import { type Form, ListMemory, type ListRoom, type ReplicaMemory, unlimitedMemory } from "./list-memory.ts";
 
 /** A response with more memory needs a place to grow further. */
 const PLACELESS_MAX_BYTES = limits.smallReadMaxBytes;
@@ -25,9 +26,11 @@ interface EncodingTime {
 export class Answers {
   readonly #maxBytes: number;
   readonly #encoding: EncodingTime = { totalMs: 0 };
+  readonly #room: ListRoom;
   #bytes = 0;
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: number, memory: ReplicaMemory = unlimitedMemory) {
+    this.#room = { ...memory, usedBytes: 0 };
     this.#maxBytes = maxBytes;
   }
 
@@ -36,11 +39,15 @@ export class Answers {
     { deadlineMs }: CallOptions,
     run: (answer: Answer) => Promise<T>,
   ): Promise<T> {
-    const answer = new Answer(queues, deadlineMs, this.#encoding, (bytes) => this.#take(answer, bytes));
+    const memory = new ListMemory(this.#room);
+    const answer = new Answer(queues, deadlineMs, { encoding: this.#encoding, memory }, (bytes) =>
+      this.#take(answer, bytes),
+    );
     try {
       return await run(answer);
     } finally {
       answer.leavePlace();
+      memory.close();
       this.#bytes -= answer.bytes;
     }
   }
@@ -62,6 +69,7 @@ export class Answers {
 /** A response that is being read. */
 export class Answer {
   bytes = 0;
+  readonly memory: ListMemory;
   #deadlineMs: number;
   readonly #encoding: EncodingTime;
   readonly #take: (bytes: number) => void;
@@ -70,7 +78,13 @@ export class Answer {
   #scanTurn: (() => Promise<void>) | undefined;
   #turnMs = performance.now();
 
-  constructor(queues: Queues, deadlineMs: number, encoding: EncodingTime, take: (bytes: number) => void) {
+  constructor(
+    queues: Queues,
+    deadlineMs: number,
+    { encoding, memory }: { readonly encoding: EncodingTime; readonly memory: ListMemory },
+    take: (bytes: number) => void,
+  ) {
+    this.memory = memory;
     this.#queues = queues;
     this.#deadlineMs = deadlineMs;
     this.#encoding = encoding;
@@ -78,12 +92,14 @@ export class Answer {
   }
 
   /** Counts a key, value or lease that stays in memory. */
-  take(bytes: number): void {
+  take(bytes: number, form: Form = "name"): void {
     this.#take(bytes + ITEM_OVERHEAD_BYTES);
+    this.memory.add(form, bytes);
   }
 
   /** Stops counting an item that was taken. */
-  release(bytes: number): void {
+  release(bytes: number, form: Form = "name"): void {
+    this.memory.remove(form, bytes);
     this.#take(-bytes - ITEM_OVERHEAD_BYTES);
   }
 

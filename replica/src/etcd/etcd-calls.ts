@@ -40,7 +40,7 @@ export interface EtcdCalls extends CallTable {
 }
 
 export function createEtcdCalls(parts: EtcdParts): EtcdCalls {
-  const answers = new Answers(parts.limits.inflightMaxBytes);
+  const answers = new Answers(parts.limits.inflightMaxBytes, parts.memory);
   const kv = new KvCalls(parts, answers);
   const lease = new LeaseCalls(parts, answers);
   const turns = new Turns(parts, kv, lease);
@@ -54,7 +54,10 @@ export function createEtcdCalls(parts: EtcdParts): EtcdCalls {
     }),
     hotCall(KV.method.put, (request, call) => kv.put(request, call)),
     hotCall(KV.method.deleteRange, (request, call) => kv.deleteRange(request, call)),
-    hotCall(KV.method.txn, (request, call) => kv.txn(request, call)),
+    hotCall(KV.method.txn, (request, call) => kv.txn(request, call), {
+      binary: (request, call) => kv.encodedTxn(request, call, binaryRange),
+      json: (request, call) => kv.encodedTxn(request, call, jsonRange),
+    }),
   ];
   const watches = new TurnQuota(TURN_MAX_REQUESTS);
   const renewals = new TurnQuota(TURN_MAX_REQUESTS);

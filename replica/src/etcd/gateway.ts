@@ -251,7 +251,8 @@ function jsonText(value: JsonValue): PlainAnswer {
 }
 
 function jsonParts(parts: readonly Uint8Array[]): PlainAnswer {
-  return { status: 200, body: Buffer.concat(parts), headers: { "content-type": "application/json" } };
+  const body = Buffer.concat([...parts, Buffer.from("\n")]);
+  return { status: 200, body, headers: { "content-type": "application/json" } };
 }
 
 function refuse(thrown: unknown, method: string, to: ReportTo): CountedAnswer {

@@ -11,7 +11,6 @@ import type {
   TxnRequest,
   TxnResponse,
 } from "@rstore/proto/etcd/rpc";
-import { RangeRequest_SortTarget as SortTarget } from "@rstore/proto/etcd/rpc";
 import type { RangeOperation, TxnOperation, TxnResult, TxnStep, TxnStepResult } from "../apply/operation.ts";
 import type { TxnPlan } from "../apply/txn.ts";
 import type { KeyValue } from "../mvcc/types.ts";
@@ -25,14 +24,20 @@ import { rangesOf } from "../runtime/small-read.ts";
 import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
 import { headerFrom, messageFromKeyValue } from "./convert.ts";
-import type { RangeEncoder } from "./encode-range.ts";
+import { encodeTxn, type RangeEncoder } from "./encode-range.ts";
 import { etcdError, failReadingTxn, failWrite } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { RangeCounts } from "./range-counts.ts";
-import { rangeOperationFrom } from "./range-operation.ts";
-import { type RangeReader, readRange } from "./read-range.ts";
+import { isSortedAfterLimit, rangeOperationFrom } from "./range-operation.ts";
+import { bytesOf, drainIfLong, type RangeReader, readRange } from "./read-range.ts";
 import { deleteOperationFrom, onlyReads, putOperationFrom, txnOperationFrom } from "./txn-operation.ts";
 import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./txn-response.ts";
+
+interface TxnParts {
+  /** For each range, the encoded keys that precede those in `response`. */
+  readonly earlier: readonly Uint8Array[][];
+  readonly response: TxnResponse;
+}
 
 /** The calls of etcd's KV service. Throws ReplicaError and ConnectError. */
 export class KvCalls {
@@ -64,12 +69,8 @@ export class KvCalls {
     return this.#read(range, request.serializable, call, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const earlier: Uint8Array[] = [];
-      const drain = (keyValues: KeyValue[]): void =>
-        reader.answer.untimed(() => earlier.push(encoder.keys(keyValues.map(messageFromKeyValue))));
-      // With another target, `rangeResponse` may need all keys to sort them.
-      const isInOrder = request.sortTarget === SortTarget.KEY;
-      const result = await readRange(isInOrder ? { ...reader, drain } : reader, at(range, revision));
-      return encoder.finish(earlier, rangeResponse(request, result, header));
+      const result = await readRange(encoding(reader, request, encoder, earlier), at(range, revision));
+      return encoder.range(earlier, rangeResponse(request, result, header));
     });
   }
 
@@ -87,24 +88,46 @@ export class KvCalls {
   }
 
   async txn(request: TxnRequest, call: CallOptions): Promise<TxnResponse> {
+    return (await this.#txn(request, call)).response;
+  }
+
+  /** Returns the response of `txn` in encoded parts. */
+  async encodedTxn(request: TxnRequest, call: CallOptions, encoder: RangeEncoder): Promise<Uint8Array[]> {
+    const { earlier, response } = await this.#txn(request, call, encoder);
+    return encodeTxn(encoder, earlier, response);
+  }
+
+  async #txn(request: TxnRequest, call: CallOptions, encoder?: RangeEncoder): Promise<TxnParts> {
     checkTxn(request, this.#parts.limits.txnMaxOperations);
     const operation = txnOperationFrom(request);
     const tooMany = checkPutCount(operation);
     if (tooMany) throw tooMany;
     if (changedTwice(operation) !== undefined) throw etcdError("duplicateKey");
-    if (onlyReads(operation)) return this.#readingTxn(request, operation, call).catch(failReadingTxn);
+    if (onlyReads(operation))
+      return this.#readingTxn(request, operation, call, encoder).catch(failReadingTxn);
     for (const step of [...operation.success, ...operation.failure]) checkPutKeys(step);
     const result = await this.#writes.one(operation, call).catch(failWrite);
-    return txnResponse(request, result, this.#header(result.revision));
+    return { earlier: [], response: txnResponse(request, result, this.#header(result.revision)) };
   }
 
-  async #readingTxn(request: TxnRequest, operation: TxnOperation, call: CallOptions): Promise<TxnResponse> {
+  async #readingTxn(
+    request: TxnRequest,
+    operation: TxnOperation,
+    call: CallOptions,
+    encoder: RangeEncoder | undefined,
+  ): Promise<TxnParts> {
     const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
     return this.#read(operation, isSerializable, call, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const plan = reader.state.planTxn(operation);
       if ("reason" in plan) throw replicaErrorFromRefusal(plan);
-      return txnResponse(request, await readPlan(reader, plan, revision), header);
+      const earlier: Uint8Array[][] = [];
+      const result = await readPlan(request, plan, revision, (range) => {
+        if (encoder === undefined) return reader;
+        earlier.push([]);
+        return encoding(reader, range, encoder, earlier.at(-1)!);
+      });
+      return { earlier, response: txnResponse(request, result, header) };
     });
   }
 
@@ -150,16 +173,42 @@ export class KvCalls {
   }
 }
 
-async function readPlan(
+/** Returns a reader that adds the first keys of a long range to `earlier`. */
+function encoding(
   reader: RangeReader,
+  request: RangeRequest,
+  encoder: RangeEncoder,
+  earlier: Uint8Array[],
+): RangeReader {
+  // `rangeResponse` needs all keys to sort them.
+  if (isSortedAfterLimit(request)) return reader;
+  const { answer } = reader;
+  const drain = (keyValues: readonly KeyValue[]): void => {
+    answer.untimed(() => earlier.push(encoder.keys(keyValues.map(messageFromKeyValue))));
+    for (const keyValue of keyValues) answer.memory.remove("object", bytesOf(keyValue));
+    answer.memory.add("encoded", earlier.at(-1)!.length);
+  };
+  return { ...reader, drain };
+}
+
+/** Runs a transaction that only reads. `readerOf` is called for each of its ranges, in their order. */
+async function readPlan(
+  request: TxnRequest,
   { succeeded, steps }: TxnPlan,
   revision: bigint,
+  readerOf: (range: RangeRequest) => RangeReader,
 ): Promise<TxnResult> {
+  const operations = succeeded ? request.success : request.failure;
   const results: TxnStepResult[] = [];
-  for (const step of steps) {
+  for (const [position, step] of steps.entries()) {
+    const { value } = operations[position]!.request;
+    if (step.type === "txn") {
+      results.push(await readPlan(value as TxnRequest, step, revision, readerOf));
+      continue;
+    }
+    const reader = readerOf(value as RangeRequest);
     if (reader.answer.isTurnDue) await reader.answer.turn();
-    if (step.type === "txn") results.push(await readPlan(reader, step, revision));
-    else results.push(await readRange(reader, at(step as RangeOperation, revision)));
+    results.push(drainIfLong(reader, await readRange(reader, at(step as RangeOperation, revision))));
   }
   return { type: "txn", revision, succeeded, steps: results };
 }

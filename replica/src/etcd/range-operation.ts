@@ -42,8 +42,7 @@ export function rangeOperationFrom(request: RangeRequest): RangeOperation {
  */
 function limitFrom(request: RangeRequest): number {
   if (request.limit <= 0n) return 0;
-  const isSortedLater = request.sortTarget !== SortTarget.KEY && isSortedAfterLimit(request);
-  return Number(request.limit) + (isSortedLater ? 1 : 0);
+  return Number(request.limit) + (isSortedAfterLimit(request) ? 1 : 0);
 }
 
 type Filters = Pick<
@@ -75,14 +74,15 @@ function filtersFrom({
  * A sort target without an order sorts in ascending order. But unless a filter makes etcd read the whole range, it
  * applies the limit before it sorts.
  */
-function isSortedAfterLimit(request: RangeRequest): boolean {
+export function isSortedAfterLimit(request: RangeRequest): boolean {
+  if (request.limit <= 0n || request.sortTarget === SortTarget.KEY) return false;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const isFiltered = (minModRevision | maxModRevision | minCreateRevision | maxCreateRevision) !== 0n;
   return request.sortOrder === SortOrder.NONE && !isFiltered;
 }
 
 export function sortAfterLimit(request: RangeRequest, result: RangeResult): RangeResult {
-  if (request.sortTarget === SortTarget.KEY || !isSortedAfterLimit(request)) return result;
+  if (!isSortedAfterLimit(request)) return result;
   const sort = { by: sortTargets[request.sortTarget], descending: false };
   const { chosen, more } = firstRowsOf(result.keyValues, { sort, limit: Number(request.limit) });
   const keyValues = request.keysOnly ? chosen.map((row) => ({ ...row, value: NO_BYTES })) : chosen;

@@ -19,8 +19,8 @@ export interface RangeReader {
   readonly counts: RangeCounts;
   /** The response that the range belongs to. */
   readonly answer: Answer;
-  /** Takes the first keys of an unfiltered range in the order of keys, step by step. The result has only the remaining ones. */
-  readonly drain?: (keyValues: KeyValue[]) => void;
+  /** Takes the first keys of a long range, step by step. The result has only the remaining ones. */
+  readonly drain?: (keyValues: readonly KeyValue[]) => void;
 }
 
 /**
@@ -39,6 +39,13 @@ export async function readRange(
   return isWhole ? reading.sorted() : reading.page();
 }
 
+/** Drains the remaining keys, too, if the response is long. The short ranges of a transaction can make it long together. */
+export function drainIfLong({ answer, drain }: RangeReader, result: RangeResult): RangeResult {
+  if (drain === undefined || answer.bytes < STEP_MAX_BYTES || result.keyValues.length === 0) return result;
+  drain(result.keyValues);
+  return { ...result, keyValues: [] };
+}
+
 function readKey(
   { state, answer }: RangeReader,
   range: RangeOperation & { readonly revision: bigint },
@@ -48,7 +55,7 @@ function readKey(
     return { type: "range", keyValues: [], count: row === undefined ? 0 : 1, more: false };
   }
   const keyValue = range.keysOnly ? { ...row, value: NO_BYTES } : row;
-  answer.take(keyValue.key.length + keyValue.value.length);
+  answer.take(bytesOf(keyValue), "object");
   return { type: "range", keyValues: [keyValue], count: 1, more: false };
 }
 
@@ -66,7 +73,7 @@ class Reading {
   /** Returns the first keys and the total number. */
   async page(): Promise<RangeResult> {
     const { start, end, limit, revision, keysOnly, sort } = this.#range;
-    const { counts, state, drain } = this.#reader;
+    const { counts, state, answer, drain } = this.#reader;
     const user = state.user ?? "";
     const keyValues: KeyValue[] = [];
     const most = limit === 0 ? Number.POSITIVE_INFINITY : limit;
@@ -77,12 +84,12 @@ class Reading {
       const maxKeys = Math.min(most - read, STEP_MAX_KEYS);
       const step = this.#step(left, { keysOnly, maxKeys, reverse: sort.descending });
       for (const keyValue of step.keyValues) {
-        this.#take(keyValue);
+        answer.take(bytesOf(keyValue), "object");
         keyValues.push(keyValue);
       }
       read += step.keyValues.length;
       left = step.next;
-      if (left !== undefined) await this.#reader.answer.turn(most - read);
+      if (left !== undefined) await answer.turn(most - read);
     }
     if (left === undefined) return { type: "range", keyValues, count: read, more: false };
     const known = counts.nearest({ start, end }, revision, user);
@@ -97,7 +104,7 @@ class Reading {
 
   /** Returns keys that are selected by other fields than the key. */
   async sorted(): Promise<RangeResult> {
-    const { start, end, limit, keysOnly, sort } = this.#range;
+    const { start, end, limit, sort } = this.#range;
     const needsValues = sort.by === "value";
     const { answer } = this.#reader;
     const maxKeys = limit > 0 && 2 * limit <= STEP_MAX_KEYS ? SEARCH_STEP_MAX_KEYS : STEP_MAX_KEYS;
@@ -109,34 +116,50 @@ class Reading {
       count += step.count;
       for (const row of step.keyValues) {
         if (!isWithin(this.#range, row) || !rows.add(row)) continue;
-        this.#take(row);
-        for (const { key, value } of rows.trim()) answer.release(key.length + value.length);
+        answer.take(bytesOf(row), "row");
+        if (!rows.isFull) continue;
+        for (const _ of rows.sortInSteps()) if (answer.isTurnDue) await answer.turn();
+        for (const dropped of rows.trim()) answer.release(bytesOf(dropped), "row");
       }
       left = step.next;
       if (left !== undefined) await answer.turn();
     }
+    for (const _ of rows.sortInSteps()) if (answer.isTurnDue) await answer.turn();
     const { chosen, more } = rows.finish();
-    if (keysOnly === !needsValues) return { type: "range", keyValues: chosen, count, more };
-    const keyValues = keysOnly
-      ? chosen.map((row) => ({ ...row, value: NO_BYTES }))
-      : await this.#load(chosen);
-    return { type: "range", keyValues, count, more };
+    return { type: "range", keyValues: await this.#complete(chosen), count, more };
   }
 
-  async #load(rows: readonly KeyValue[]): Promise<KeyValue[]> {
+  /** Adds or removes the values of sorted rows. Empties `rows` meanwhile, so that they can be collected. */
+  async #complete(rows: KeyValue[]): Promise<KeyValue[]> {
+    const { answer, drain } = this.#reader;
     const keyValues: KeyValue[] = [];
-    const { answer } = this.#reader;
-    let turnAtBytes = answer.bytes + STEP_MAX_BYTES;
-    for (const { key } of rows) {
-      const keyValue = this.#reader.state.get(key, this.#range.revision)!;
-      this.#take(keyValue);
+    let stepKeys = 0;
+    let stepBytes = 0;
+    rows.reverse();
+    while (rows.length > 0) {
+      const row = rows.pop()!;
+      const keyValue = this.#withWantedValue(row);
+      answer.release(bytesOf(row), "row");
+      // Old objects are collected late.
+      answer.memory.add("row", bytesOf(row));
+      answer.take(bytesOf(keyValue), "object");
       keyValues.push(keyValue);
-      const isLate = keyValues.length < rows.length && answer.isTurnDue;
-      if (keyValues.length % STEP_MAX_KEYS !== 0 && answer.bytes < turnAtBytes && !isLate) continue;
-      await answer.turn(rows.length - keyValues.length);
-      turnAtBytes = answer.bytes + STEP_MAX_BYTES;
+      stepKeys++;
+      stepBytes += bytesOf(keyValue);
+      const isStepOver = stepKeys === STEP_MAX_KEYS || stepBytes >= STEP_MAX_BYTES || answer.isTurnDue;
+      if (!isStepOver || rows.length === 0) continue;
+      drain?.(keyValues.splice(0));
+      await answer.turn(rows.length);
+      stepKeys = stepBytes = 0;
     }
     return keyValues;
+  }
+
+  /** A row has its value only if it was sorted by it. */
+  #withWantedValue(row: KeyValue): KeyValue {
+    const { keysOnly, sort, revision } = this.#range;
+    if (sort.by === "value") return keysOnly ? { ...row, value: NO_BYTES } : row;
+    return keysOnly ? row : this.#reader.state.get(row.key, revision)!;
   }
 
   /** `end` is a key, which may be empty. In a range, an empty end is the end of the store. */
@@ -171,8 +194,8 @@ class Reading {
       maxBytes: STEP_MAX_BYTES,
     });
   }
+}
 
-  #take({ key, value }: KeyValue): void {
-    this.#reader.answer.take(key.length + value.length);
-  }
+export function bytesOf({ key, value }: KeyValue): number {
+  return key.length + value.length;
 }
