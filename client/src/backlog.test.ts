@@ -131,7 +131,7 @@ describe("a silent connection is closed", () => {
   test.each([
     { when: "on an idle link", arrivals: 0, laterMs: 0, silenceMs: 2_000 },
     { when: "if only one response has crossed a ping", arrivals: 2, laterMs: 0, silenceMs: 2_000 },
-    { when: "if another connection fills the link", arrivals: 3, laterMs: 0, silenceMs: 5_000 },
+    { when: "if another connection fills the link", arrivals: 3, laterMs: 0, silenceMs: 4_000 },
     { when: "if the link is no longer full", arrivals: 3, laterMs: 8_000, silenceMs: 2_000 },
   ])("after $silenceMs ms $when", async ({ arrivals, laterMs, silenceMs }) => {
     const [busy, silent] = await twoSessions();

@@ -1,5 +1,8 @@
-/** TCP needs two or three round trips to replace a lost packet, and each of them waits in the queue of the link. */
-const graceMs = 3_000;
+/**
+ * TCP needs two or three round trips to replace a lost packet, and each of them waits in the queue of the link. With more
+ * time, a write on a lost connection would reach its default timeout before it is sent again.
+ */
+const graceMs = 2_000;
 /** Covers the gaps between observations: the silence after a lost packet, and the start of the next large message. */
 const memoryMs = 10_000;
 
