@@ -20,6 +20,7 @@ import { checkBase64 } from "./check-base64.ts";
 import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
 import type { EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
+import { gatewayFailOver } from "./fail-over.ts";
 import { createProbes } from "./probes.ts";
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from "./version.ts";
 
@@ -148,9 +149,10 @@ function* answerers(
   shared: PlainShared,
 ): Generator<readonly [Method, Answerer]> {
   const { limits } = parts;
-  const named = (method: Method) => ({
+  const baseOf = (method: Method) => ({
     name: `${method.parent.typeName}/${method.name}`,
     metrics: shared.metrics.method(method.parent.typeName, method.name),
+    failOver: gatewayFailOver,
   });
   const longContext = (plain: PlainRequest, signal: AbortSignal): LongContext => ({
     signal,
@@ -163,7 +165,7 @@ function* answerers(
   });
   for (const { method, run, encoded } of calls.unary) {
     const answered = {
-      ...named(method),
+      ...baseOf(method),
       run: async (plain: PlainRequest) => {
         if (needsLeader(plain) && parts.api.answerState().leaderId === 0n) throw etcdError("noLeader");
         const request = await readMessage(method.input, plain, parts);
@@ -176,7 +178,7 @@ function* answerers(
   }
   for (const { method, run } of calls.long) {
     const answered = {
-      ...named(method),
+      ...baseOf(method),
       async *run(plain: PlainRequest, signal: AbortSignal) {
         const request = await readMessage(method.input, plain, parts);
         const response = await run(request, longContext(plain, signal));
@@ -188,7 +190,7 @@ function* answerers(
   }
   for (const { method, run } of calls.streaming) {
     const answered = {
-      ...named(method),
+      ...baseOf(method),
       async *run(plain: PlainRequest, signal: AbortSignal) {
         const request = await readMessage(method.input, plain, parts);
         for await (const response of run(createAsyncIterable([request]), longContext(plain, signal))) {

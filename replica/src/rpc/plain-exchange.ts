@@ -6,7 +6,7 @@ import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import { canceledCode, deadlineFrom } from "./deadline.ts";
 import { requestTooLarge } from "./errors.ts";
-import { failOver } from "./fail-over.ts";
+import { type FailOver, failOver } from "./fail-over.ts";
 import {
   abortRequest,
   contentLength,
@@ -37,6 +37,8 @@ export interface PlainMethod {
   readonly metrics: MethodMetrics;
   readonly run: (plain: PlainRequest) => Promise<PlainAnswer> | PlainAnswer;
   readonly refuse: (thrown: unknown, to: ReportTo) => CountedAnswer;
+  /** Replaces the default, for callers that don't leave a replica when their connection ends. */
+  readonly failOver?: FailOver;
 }
 
 export interface CountedAnswer {
@@ -83,7 +85,8 @@ async function exchange(
   try {
     const options = callOptions(deadlineFrom(arrivedMs, undefined, limits), context);
     const { refusal, answer, code } = await run(method, { request, admitted, options }, to);
-    admitted.answered(send({ answer: failOver(refusal, answer, request, response), code }));
+    const finalAnswer = (method.failOver ?? failOver)(refusal, answer, request, response);
+    admitted.answered(send({ answer: finalAnswer, code }));
     await closed;
   } finally {
     admitted.leave();

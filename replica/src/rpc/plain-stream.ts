@@ -12,7 +12,7 @@ import { requestIdHeader } from "./request-log.ts";
 import { streamHeaders } from "./stream-headers.ts";
 import type { StreamPlaces } from "./stream-places.ts";
 
-export interface PlainStreamMethod extends Pick<PlainMethod, "name" | "metrics"> {
+export interface PlainStreamMethod extends Pick<PlainMethod, "name" | "metrics" | "failOver"> {
   /**
    * Each part is sent at once, as an HTTP chunk of its own. The signal is aborted when the caller disconnects or the server closes.
    * A function creates the text, because a generator would keep its last text in memory for as long as the stream is idle.
@@ -121,7 +121,7 @@ class PlainStream {
     const headers = { ...answer.headers, [requestIdHeader]: to.request?.id ?? "" };
     sendAnswer(
       this.#response,
-      failOver(thrown, { ...answer, headers }, this.#request, this.#response),
+      (this.#method.failOver ?? failOver)(thrown, { ...answer, headers }, this.#request, this.#response),
       false,
     );
   }
