@@ -215,6 +215,14 @@ describe("keys", () => {
     expect((await rstore(at("range", "--keys-only"))).stdout).toBe("q\n");
   });
 
+  test("a delete in several steps names the last revision that has all keys", async () => {
+    for (let i = 0; i < 9; i++) await rstore(at("put", `p/${i}`, "x"));
+    fake.store.deleteMaxKeys = 4;
+    const { revision } = fake.store;
+    const { stderr } = await rstore(at("del", "p/", "--prefix"));
+    expect(stderr.match(/export revision \d+/g)).toEqual([`export revision ${revision}`]);
+  });
+
   test("a delete that fails between two steps prints how many keys it has deleted", async () => {
     for (let i = 0; i < 9; i++) await rstore(at("put", `p/${i}`, "x"));
     fake.store.deleteMaxKeys = 4;
@@ -224,6 +232,7 @@ describe("keys", () => {
     const failed = await rstore(at("del", "p/", "--prefix"));
     expect(failed).toMatchObject({ code: 5, stdout: "" });
     expect(failed.stderr).toMatch(/[1-4] keys were deleted.*Run the command again/);
+    expect(failed.stderr).toContain(`export revision ${revision}`);
     fake.hooks = {};
     expect(await rstore(at("del", "p/", "--prefix"))).toMatchObject({ code: 0 });
     expect((await rstore(at("range", "--count"))).stdout).toBe("0\n");

@@ -89,6 +89,11 @@ async function deleteInSteps(
   let toldMs = performance.now();
   try {
     for await (const step of client.deletePages(options)) {
+      if (deleted === 0n && step.deleted > 0n) {
+        context.progress(
+          `the first step has revision ${step.revision}: to undo the delete, export revision ${step.revision - 1n}`,
+        );
+      }
       deleted += step.deleted;
       revision = step.revision;
       for (const keyValue of step.previous) previous.push(keyValue);
