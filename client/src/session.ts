@@ -5,32 +5,23 @@ import { failoverHeader } from "@rstore/proto/words/failover";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
-import { Backlog } from "./backlog.ts";
 import { clientClosed } from "./close-cause.ts";
-import type { Congestion } from "./congestion.ts";
 import { connectSocket } from "./connect-socket.ts";
 import { noAnswerText } from "./error-texts.ts";
 import { connectionSubject } from "./errors.ts";
 import { farewellMaxMs } from "./farewell-max.ts";
 import { PacedChunks } from "./paced-chunks.ts";
+import { type PingOptions, PingWatchdog } from "./ping-watchdog.ts";
 import { nextRequestId } from "./request-id.ts";
 import type { Channel, LastRequest, RequestOptions, StreamedAnswer, StreamOptions } from "./transport.ts";
 import type { TlsOptions } from "./types.ts";
 
-export interface ConnectionOptions {
+export interface ConnectionOptions extends PingOptions {
   readonly connectTimeoutMs: number;
-  /** A ping is sent when calls are in progress and nothing has arrived for this time. */
-  readonly pingIntervalMs: number;
-  /** The connection is closed after this many intervals without an answer to the ping. */
-  readonly pingMaxMissed: number;
-  /** A connection that was silent for this time is checked with a ping before it takes a call. */
-  readonly silenceMaxMs: number;
   readonly responseMaxBytes: number;
   /** The content type of requests. */
   readonly contentType: string;
   readonly tls?: TlsOptions;
-  /** Shared by the connections of a client. */
-  readonly congestion?: Congestion;
 }
 
 export const defaultConnectionOptions: ConnectionOptions = {
@@ -54,8 +45,6 @@ export interface SessionEvents {
   readonly onClose: () => void;
 }
 
-/** A connection is suspect if a ping takes longer than this. */
-const pongUsualMs = 100;
 /** A connection that has not opened in time goes on connecting in the background for this time. */
 const lateOpenMaxMs = 15_000;
 const streamWindowBytes = 4 * 1024 * 1024;
@@ -70,7 +59,7 @@ export class Session implements Channel {
   readonly #socket: Socket;
   readonly #connection: ClientConnection;
   readonly #events: SessionEvents;
-  readonly #backlog = new Backlog((answered) => this.#sendPing(answered));
+  readonly #watchdog: PingWatchdog;
   readonly #streams = new Set<StreamOptions>();
   /** Urgent calls in progress send a copy when a backlog is noticed, which is two intervals after its start. */
   readonly #unsentCopies = new Set<() => void>();
@@ -80,18 +69,6 @@ export class Session implements Channel {
   #open = false;
   /** The connection has not opened in time, and is still connecting. */
   #isLate = false;
-  /** Pings get this much more time. It stays 0 for a connection that has opened quickly. */
-  #roundTripMs = 0;
-  #heard = false;
-  #heardMs = 0;
-  /** Reads of the socket in this interval, less the answers to pings. */
-  #dataReads = 0;
-  /** A call or ping got no answer in time, and nothing has arrived since it was sent. */
-  #doubted = false;
-  #pingsMissed = 0;
-  /** Resolves to whether the present ping is answered in time. */
-  #pong: Promise<boolean> | undefined;
-  #watch: NodeJS.Timeout | undefined;
   readonly #opening = Promise.withResolvers<void>();
 
   constructor(url: string, options: ConnectionOptions, events: SessionEvents) {
@@ -99,6 +76,12 @@ export class Session implements Channel {
     this.#url = url;
     this.#events = events;
     this.#options = options;
+    this.#watchdog = new PingWatchdog(options, {
+      sendPing: (answered) => this.#connection.ping(answered),
+      onSilent: () => events.onSilent(),
+      onDead: () => this.destroy("the replica does not answer pings"),
+      onBacklog: () => this.#onBacklog(),
+    });
     const { protocol, host } = new URL(url);
     this.#socket = connectSocket(url, options.tls);
     // Callers that wait for the connection keep the process running. A slower connection in the background does not.
@@ -125,16 +108,15 @@ export class Session implements Channel {
         this.#open = true;
         this.#idle();
         this.#opening.resolve();
-        const openingMs = performance.now() - beganMs;
-        if (openingMs > options.pingIntervalMs) this.#measureRoundTrip(openingMs);
+        this.#watchdog.opened(performance.now() - beganMs);
         if (!this.#isLate) return;
         this.#isLate = false;
         events.onLateOpen();
       },
-      heard: () => this.#hear(),
+      heard: () => this.#watchdog.hear(),
       closed: (why) => {
         clearTimeout(timer);
-        clearInterval(this.#watch);
+        this.#watchdog.stop();
         if (why !== undefined) this.#failure = connectionFailure(why);
         this.#opening.reject(notConnected(url, this.#failure, why));
         events.onClose();
@@ -163,8 +145,7 @@ export class Session implements Channel {
 
   /** The connection is open and the replica was heard from recently, so a call can be sent immediately. */
   get ready(): boolean {
-    if (!this.#open || this.#doubted || !this.usable) return false;
-    return performance.now() - this.#heardMs < this.#options.silenceMaxMs;
+    return this.#open && this.usable && this.#watchdog.isResponsive;
   }
 
   call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
@@ -176,7 +157,7 @@ export class Session implements Channel {
       const copy = this.#events.openBypass().then((bypass) => bypass.#call(path, body, options));
       copy.then(resolve, () => {});
     };
-    if (this.#backlog.exists) sendCopy();
+    if (this.#watchdog.hasBacklog) sendCopy();
     else this.#unsentCopies.add(sendCopy);
     usual.finally(() => this.#unsentCopies.delete(sendCopy)).then(resolve, reject);
     return promise;
@@ -191,7 +172,7 @@ export class Session implements Channel {
       let timedOut = false;
       const timer = new AttemptTimer(options, () => {
         timedOut = true;
-        if (this.#heardMs < beganMs) this.#doubted = true;
+        this.#watchdog.callTimedOut(beganMs);
         this.#connection.giveUp(stream);
       });
       const stream = this.#connection.send({
@@ -295,7 +276,7 @@ export class Session implements Channel {
    * notice.
    */
   async answersPing(): Promise<boolean> {
-    return this.usable && this.#ping();
+    return this.usable && this.#watchdog.ping();
   }
 
   /** Accepts no more calls, and closes when the last call in progress has ended. */
@@ -307,7 +288,7 @@ export class Session implements Channel {
 
   /** Fails the calls in progress, unless data has arrived since. */
   endSilence(failure: string): void {
-    if (this.#doubted) this.destroy(failure);
+    if (this.#watchdog.isDoubted) this.destroy(failure);
   }
 
   /** Closes a connection that has not opened in time. */
@@ -332,10 +313,7 @@ export class Session implements Channel {
     this.inflight++;
     if (this.inflight > 1) return;
     this.#socket.ref();
-    this.#heard = false;
-    this.#pingsMissed = 0;
-    if (this.#watch !== undefined) this.#watch.refresh();
-    else this.#watch = setInterval(() => this.#checkAlive(), this.#options.pingIntervalMs).unref();
+    this.#watchdog.becomeBusy();
   }
 
   #end(): void {
@@ -345,91 +323,12 @@ export class Session implements Channel {
 
   #idle(): void {
     if (this.inflight > 0) return;
-    this.#backlog.clear();
+    this.#watchdog.becomeIdle();
     if (this.#isRetired) this.#connection.close();
     else this.#socket.unref();
   }
 
-  #hear(): void {
-    this.#heard = true;
-    this.#dataReads++;
-    this.#heardMs = performance.now();
-    this.#doubted = false;
-  }
-
-  /** The opening may have been slow for another reason than distance, so its time counts only until a ping is answered. */
-  #measureRoundTrip(openingMs: number): void {
-    this.#roundTripMs = openingMs;
-    this.#sendPing(() => {});
-  }
-
-  #sendPing(answered: () => void): void {
-    const sentMs = performance.now();
-    this.#connection.ping(() => {
-      this.#dataReads--;
-      this.#roundTripMs = Math.min(this.#roundTripMs, performance.now() - sentMs);
-      answered();
-    });
-  }
-
-  #ping(): Promise<boolean> {
-    this.#pong ??= new Promise((resolve) => {
-      const timer = setTimeout(
-        () => resolve(false),
-        this.#options.pingIntervalMs + this.#roundTripMs,
-      ).unref();
-      const doubt = setTimeout(() => this.#doubt(), pongUsualMs + this.#roundTripMs).unref();
-      this.#sendPing(() => {
-        clearTimeout(timer);
-        clearTimeout(doubt);
-        this.#pong = undefined;
-        resolve(true);
-      });
-    });
-    return this.#pong;
-  }
-
-  #doubt(): void {
-    this.#doubted = true;
-    if (this.inflight > 0) this.#events.onSilent();
-  }
-
-  /**
-   * A suspended or isolated replica neither answers nor closes the connection. This counts intervals instead of time,
-   * so that a pause of this process is not taken for a pause of the replica.
-   */
-  #checkAlive(): void {
-    if (this.inflight === 0) {
-      clearInterval(this.#watch);
-      this.#watch = undefined;
-      return;
-    }
-    const { pingMaxMissed, pingIntervalMs, congestion } = this.#options;
-    const roundTripIntervals = Math.floor(this.#roundTripMs / pingIntervalMs);
-    if (this.#heard) {
-      if (this.#dataReads > 0) this.#checkBacklog(roundTripIntervals);
-      this.#dataReads = 0;
-      this.#heard = false;
-      this.#pingsMissed = 0;
-      return;
-    }
-    const graceIntervals = (congestion?.graceMs ?? 0) / pingIntervalMs;
-    if (this.#pingsMissed >= pingMaxMissed + roundTripIntervals + graceIntervals) {
-      this.destroy("the replica does not answer pings");
-      return;
-    }
-    if (this.#pingsMissed === 0) {
-      // An earlier ping may still be unanswered, although data arrived after it. No second one is sent then.
-      if (this.#pong === undefined) void this.#ping();
-      else this.#doubt();
-    }
-    this.#pingsMissed++;
-  }
-
-  #checkBacklog(roundTripIntervals: number): void {
-    this.#backlog.check(roundTripIntervals);
-    if (!this.#backlog.exists) return;
-    if (this.#backlog.isLasting(roundTripIntervals)) this.#options.congestion?.observe();
+  #onBacklog(): void {
     for (const sendCopy of this.#unsentCopies) sendCopy();
     this.#unsentCopies.clear();
     for (const { onBacklog } of this.#streams) onBacklog?.();
