@@ -203,7 +203,8 @@ function importedText({ doneLine, failedLine }: PutWindow, { imported }: Counts,
 
 function stopped(error: unknown, name: string, { failedLine, failedKey }: PutWindow, rest: string): unknown {
   if (failedKey !== undefined && error instanceof RstoreError) {
-    // The line is not the cause.
+    // The store is unavailable, and there is no progress to report. A line number and a key in the message would
+    // suggest that the input is wrong.
     if (rest === "" && exitCodeFrom(error) === exitCodes.unavailable) return error;
     const key = shortened(printable(failedKey, "utf8"), shownKeyMaxCharacters);
     const message = `${name}, line ${failedLine}: key ${key}: ${error.message}${rest}`;
