@@ -27,6 +27,12 @@ function blocksOf(page: string, language: string): string[] {
   );
 }
 
+/** The part of python-grpc.md that makes `channel` and `store`, for one address. */
+function grpcSetUp(address: string): string {
+  const [setUp = ""] = blocksOf("python-grpc.md", "python").join().split("# Within a session");
+  return setUp.replace(/ipv4:[^"]+/, `ipv4:${address}`);
+}
+
 /** The output that a program documents: comments beside a call that prints, and comments that begin with a key. */
 function documentedOutput(program: string): string[] {
   const beside = /print(?:ln)?\(.*\) +(?:#|\/\/) (.*)$/i;
@@ -59,6 +65,12 @@ const callAndWatch = `
 import contextlib
 with contextlib.suppress(grpc.RpcError): store.Put(kv.PutRequest())
 with contextlib.suppress(grpc.RpcError): next(watch_pb2_grpc.WatchServiceStub(channel).Watch(watch_pb2.WatchRequest()))
+`;
+
+/** The keys and values have exactly 4 MiB, so their encoding is larger. */
+const largeDelete = `
+for number in range(4): store.Put(kv.PutRequest(key=b"big/%d" % number, value=bytes(2**20 - 5)))
+print(len(store.Delete(kv.DeleteRequest(key=b"big/", prefix=True, previous=True)).previous))
 `;
 
 describe("examples/languages", () => {
@@ -125,14 +137,18 @@ describe("examples/languages", () => {
       await once(server.listen(0, "127.0.0.1"), "listening");
       onTestFinished(() => void server.close());
       const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-      const [setUp = ""] = blocksOf("python-grpc.md", "python").join().split("# Within a session");
       // The server is no proxy, so no call arrives if gRPC uses it as one.
       const env = { http_proxy: `http://${address}`, no_proxy: "" };
-      await start(setUp.replace(/ipv4:[^"]+/, `ipv4:${address}`) + callAndWatch, env);
+      await start(grpcSetUp(address) + callAndWatch, env);
       expect(Object.fromEntries(asked)).toEqual({
         "/rstore.v1.KvService/Put": "true",
         "/rstore.v1.WatchService/Watch": "true",
       });
+    });
+    it("python-grpc.md gets the response of a write that returns 4 MiB", async () => {
+      const { clientPort } = await cluster().leader();
+      const { stdout } = await start(grpcSetUp(`127.0.0.1:${clientPort}`) + largeDelete);
+      expect(stdout).toBe("4\n");
     });
     // The client chooses a replica at random. Here it is the killed one.
     const chooseFirst = "import random\nrandom.choice = lambda items: items[0]\n";
