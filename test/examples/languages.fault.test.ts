@@ -157,6 +157,13 @@ describe("examples/languages", () => {
       expectDocumentedOutput("python-etcd.md", "python", (program) =>
         start(chooseFirst + program, deadProxy),
       ));
+    it("python-etcd.md does not write after it has lost its lock", async () => {
+      const { clientPort } = await cluster().leader();
+      const [program = ""] = blocksOf("python-etcd.md", "python");
+      const losing = program.replace(/^lock\.acquire.*/m, "$&; lock.lease.revoke()");
+      const { stdout } = await start(losing.replace("4001, 4002, 4003", `${clientPort},`));
+      expect(stdout).toMatch(/False\n$/);
+    });
     it("python-etcd.md leaves a first replica that has a status, and whose other calls time out", async () => {
       const cutOff = createServer().on("stream", (stream: ServerHttp2Stream, headers) => {
         const status = headers[":path"]?.endsWith("/Status") ? "0" : "4";
