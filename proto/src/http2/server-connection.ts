@@ -52,7 +52,8 @@ export class ServerConnection {
     writeSettings(this.#output, options.limits);
     this.#windows = new ReceiveWindows(this.#output, options.limits);
     this.#output.flush();
-    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
+    const { read = (receive) => socket.on("data", receive) } = options;
+    read((chunk) => this.#receive(chunk));
     socket.once("end", () => this.#callerEnded());
     // The "close" event follows.
     socket.on("error", () => {});

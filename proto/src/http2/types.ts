@@ -59,6 +59,8 @@ export interface StreamHandler {
 
 export interface ServerConnectionOptions {
   readonly limits: ConnectionLimits;
+  /** Passes the data of the socket to `receive`. By default, each chunk is passed when it arrives. */
+  readonly read?: (receive: (chunk: Buffer) => void) => void;
   /** Accepts a request whose header fields have arrived. */
   readonly accept: (stream: ServerStream, fields: HeaderFields) => StreamHandler;
   /** Receives errors of the caller that end the connection, and errors of a handler that end its stream. */

@@ -19,6 +19,7 @@ import { pacedRead, tracedRead } from "../rpc/traced-read.ts";
 import { changedTwice, checkPutCount } from "../rpc/txn-changes.ts";
 import { keyMaxBytes } from "../rpc/validate-request.ts";
 import { WriteCalls } from "../rpc/write-calls.ts";
+import { bytesOf } from "../runtime/read-memory.ts";
 import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import { rangesOf } from "../runtime/small-read.ts";
 import type { Answers } from "./answers.ts";
@@ -29,7 +30,7 @@ import { etcdError, failReadingTxn, failWrite } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { RangeCounts } from "./range-counts.ts";
 import { isSortedAfterLimit, rangeOperationFrom } from "./range-operation.ts";
-import { bytesOf, drainIfLong, type RangeReader, readRange } from "./read-range.ts";
+import { drainIfLong, type RangeReader, readRange } from "./read-range.ts";
 import { deleteOperationFrom, onlyReads, putOperationFrom, txnOperationFrom } from "./txn-operation.ts";
 import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./txn-response.ts";
 

@@ -3,6 +3,7 @@ import type { RangeOperation, RangeResult } from "../apply/operation.ts";
 import { isFiltered, isWithin } from "../apply/txn-range.ts";
 import { compareBytes, keyAfter } from "../mvcc/bytes.ts";
 import type { KeyRange, KeyValue, RangeQuery, RangeStep } from "../mvcc/types.ts";
+import { bytesOf } from "../runtime/read-memory.ts";
 import type { StateReads } from "../runtime/replica-api.ts";
 import type { Answer } from "./answers.ts";
 import type { RangeCounts } from "./range-counts.ts";
@@ -194,8 +195,4 @@ class Reading {
       maxBytes: STEP_MAX_BYTES,
     });
   }
-}
-
-export function bytesOf({ key, value }: KeyValue): number {
-  return key.length + value.length;
 }

@@ -82,9 +82,9 @@ export const requestMessages = defineMessages({
     },
     repeats: { everyMs: 10_000, by: ["limit"] },
     meaning:
-      "There are more requests at once than the replica can hold in memory. The caller was asked to slow down.",
+      "There are more requests at once than the replica can read or hold in memory. The caller was asked to slow down.",
     action:
-      "Send fewer requests at once, or raise the limit if there is enough memory. `proposalQueueMaxBytes`: the leader's disks are too slow.",
+      "Send fewer requests at once, or raise the limit if there is enough memory. `proposalQueueMaxBytes`: the leader's disks are too slow. `inflight_wait_max_ms` is half of the request's timeout: large requests arrive faster than the replica can read them.",
   },
   "request.declined": {
     level: "warn",

@@ -1,5 +1,6 @@
 import type { ReplicaError, RpcLimits } from "../runtime/replica-api.ts";
 import { limitExceeded, requestTooLarge } from "./errors.ts";
+import { InputPacer, inputLimits } from "./input-pacer.ts";
 
 /** Time limits for the stages of a request that the caller's deadline doesn't cover. */
 export interface AdmissionTimeouts {
@@ -22,12 +23,18 @@ export class AdmittedRequest {
   responseBytes = 0;
   /** The sweep ends the request at this time, on the clock of `performance.now()`. */
   expiresMs: number;
+  readonly #arrivedMs: number;
   #left = false;
 
-  constructor(admission: Admission, abort: () => void, expiresMs: number) {
+  constructor(admission: Admission, abort: () => void, arrivedMs: number, bodyTimeoutMs: number) {
     this.#admission = admission;
     this.abort = abort;
-    this.expiresMs = expiresMs;
+    this.#arrivedMs = arrivedMs;
+    this.expiresMs = arrivedMs + bodyTimeoutMs;
+  }
+
+  get input(): InputPacer {
+    return this.#admission.input;
   }
 
   /** Counts received bytes of the body. After an error, the rest of the body must not be read. */
@@ -40,9 +47,22 @@ export class AdmittedRequest {
     return this.#admission.reserve(this, bytes);
   }
 
-  /** The body is complete. From now on, the caller's deadline limits the time. */
-  received(): void {
+  /**
+   * The body is complete. From now on, the deadline limits the time. Returns a refusal if overload has cost the request more
+   * time than it has left. Otherwise all large requests would wait until their deadlines, and none would succeed.
+   */
+  received(deadlineMs: number): ReplicaError | undefined {
     this.expiresMs = Number.POSITIVE_INFINITY;
+    const { overloadedSinceMs } = this.input;
+    if (overloadedSinceMs === undefined || this.receivedBytes <= inputLimits.smallMaxBytes) return undefined;
+    const sinceMs = Math.max(this.#arrivedMs, overloadedSinceMs);
+    const waitMaxMs = Math.max(0, Math.round((deadlineMs - sinceMs) / 2));
+    if (performance.now() - sinceMs <= waitMaxMs) return undefined;
+    return limitExceeded(
+      "inflight_wait_max_ms",
+      waitMaxMs,
+      "too many large requests arrive at once; slow down and try again",
+    );
   }
 
   /** Counts the response. Its bytes are in memory until the caller receives them. */
@@ -62,6 +82,7 @@ export class AdmittedRequest {
  * make the replica hold: bodies that are being received, and responses until they are received.
  */
 export class Admission {
+  readonly input = new InputPacer();
   readonly #limits: RpcLimits;
   readonly #timeouts: AdmissionTimeouts;
   readonly #requests = new Set<AdmittedRequest>();
@@ -98,7 +119,7 @@ export class Admission {
     if (this.#bytes >= inflightMaxBytes && !urgent) {
       return limitExceeded("inflight_max_bytes", inflightMaxBytes, advice);
     }
-    const request = new AdmittedRequest(this, abort, nowMs + this.#timeouts.bodyTimeoutMs);
+    const request = new AdmittedRequest(this, abort, nowMs, this.#timeouts.bodyTimeoutMs);
     this.#requests.add(request);
     return request;
   }

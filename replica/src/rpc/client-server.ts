@@ -328,6 +328,7 @@ class Server {
     return new Http2Port({
       fast,
       general: this.#http2,
+      input: this.#admission.input,
       limits: {
         headersMaxBytes: REQUEST_HEADERS_MAX_BYTES,
         streamsMax: maxConcurrentStreams,

@@ -216,6 +216,10 @@ class Exchange {
     this.#worked = done;
   }
 
+  get #deadlineMs(): number {
+    return deadlineFrom(this.arrivedMs, this.#timeoutMs, this.#options.limits);
+  }
+
   /** The code of the call if the caller disconnects now. */
   #abandonedCode(): string {
     return codeOfAbandoned(performance.now() - this.arrivedMs, this.#timeoutMs);
@@ -270,9 +274,8 @@ class Exchange {
     const parse = isGrpc ? parseGrpcTimeoutMs : parseConnectTimeoutMs;
     const timeoutMs = typeof timeout === "string" ? parse(timeout) : undefined;
     this.#timeoutMs = timeoutMs;
-    const deadlineMs = deadlineFrom(this.arrivedMs, timeoutMs, limits);
     const values = createContextValues().set(callKey, {
-      deadlineMs,
+      deadlineMs: this.#deadlineMs,
       request: this.#context,
       refusal: this.#refusal,
     });
@@ -284,16 +287,15 @@ class Exchange {
     if (!this.route.isLong && timeoutMs !== undefined && timeoutMs > maxTimeoutMs) {
       universal.header.set(header, isGrpc ? `${Math.ceil(maxTimeoutMs / 1000)}S` : String(maxTimeoutMs));
     }
+    // connect-es would allocate this size at once, although only the bytes that have arrived are counted.
+    universal.header.delete("content-length");
     const isJsonWrite =
       writesKeys(this.route.name) && /json/i.test(this.request.headers["content-type"] ?? "");
     const isChecked = isJsonWrite || (isCompressed(this.request) && !this.route.isConversation);
     if (!isChecked) return { ...universal, body: this.#boundedBody() };
     const compression = bodyCompressionOf(this.request, limits);
-    if (compression) {
-      // connect-es gets the plain message. It reads these headers before the body arrives.
-      universal.header.delete("content-encoding");
-      universal.header.delete("content-length");
-    }
+    // connect-es gets the plain message. It reads this header before the body arrives.
+    if (compression) universal.header.delete("content-encoding");
     return { ...universal, body: this.#checkedBody(isJsonWrite, compression) };
   }
 
@@ -332,8 +334,7 @@ class Exchange {
 
   /** Throws if the body is cut off or shorter than its content-length: Node.js checks both. */
   async *#boundedBody(): AsyncGenerator<Uint8Array> {
-    // By default, the iterator would destroy the request, and with it the connection and the response.
-    const chunks: AsyncIterable<Uint8Array> = this.request.iterator({ destroyOnReturn: false });
+    const chunks = this.#options.admission.input.body(this.request);
     if (this.route.isConversation) {
       // It has no time limit, and counts as a stream. Its route limits the size of each message (`readMaxBytes`).
       this.#admitted?.leave();
@@ -348,7 +349,8 @@ class Exchange {
       }
       yield chunk;
     }
-    this.#admitted?.received();
+    const refusal = this.#admitted?.received(this.#deadlineMs);
+    if (refusal) throw this.#connectError(refusal);
     // Its responses have no time limit. From now on, it counts only as a stream.
     if (this.route.streaming) this.#admitted?.leave();
   }

@@ -129,7 +129,7 @@ const chunksJoined = 64;
 class FastCall implements StreamHandler {
   readonly #request: FastRequest;
   readonly #options: FastPathOptions;
-  readonly #arrivedMs = performance.now();
+  readonly #arrivedMs: number;
   #admitted: AdmittedRequest | undefined;
   /** The body so far. Nearly every request has one chunk. */
   #chunks: Buffer[] = [];
@@ -143,6 +143,7 @@ class FastCall implements StreamHandler {
 
   constructor(request: FastRequest, options: FastPathOptions) {
     this.#request = request;
+    this.#arrivedMs = options.admission.input.arrivedMs;
     this.#options = options;
   }
 
@@ -174,12 +175,13 @@ class FastCall implements StreamHandler {
   end(): void {
     if (this.#answered) return;
     const { method, protocol, timeoutMs, context } = this.#request;
-    this.#admitted!.received();
     let work: Promise<FastResponse>;
     try {
+      const deadlineMs = deadlineFrom(this.#arrivedMs, timeoutMs, this.#options.limits);
+      const refusal = this.#admitted!.received(deadlineMs);
+      if (refusal) throw refusal;
       const decode = protocol === "grpc" ? decodeGrpcRequest : decodeMessage;
       const message = decode(method.input, this.#takeBody());
-      const deadlineMs = deadlineFrom(this.#arrivedMs, timeoutMs, this.#options.limits);
       work = method.run(message, callOptions(deadlineMs, context));
     } catch (thrown) {
       this.#fail(this.#connectError(thrown));

@@ -5,6 +5,7 @@ import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import type { ConnectionLimits, HeaderFields, StreamHandler } from "@rstore/proto/http2/types";
 import { Bridge } from "./bridge.ts";
 import type { CallerSocket } from "./caller-credentials.ts";
+import type { InputPacer } from "./input-pacer.ts";
 import type { ServerTimeouts } from "./timeouts.ts";
 
 /** Returns a handler for the streams that it serves. */
@@ -16,6 +17,7 @@ export interface Http2PortOptions {
   readonly fast: readonly FastHandler[];
   /** Serves the streams that no fast handler accepts. */
   readonly general: Http2Server;
+  readonly input: InputPacer;
   readonly limits: ConnectionLimits;
   readonly timeouts: ServerTimeouts;
   readonly failed: (error: unknown) => void;
@@ -31,11 +33,13 @@ export class Http2Port {
   }
 
   accept(socket: Socket): void {
-    const { fast, general, limits, failed } = this.#options;
+    const { fast, general, input, limits, failed } = this.#options;
     const bridge = new Bridge(general, socket);
     const connection = new ServerConnection(socket, {
       limits,
+      read: (receive) => input.read(socket, receive),
       accept: (stream, fields) => {
+        input.requestBegins(socket);
         for (const candidate of fast) {
           const handler = candidate.accept(stream, fields, socket);
           if (handler !== undefined) return handler;

@@ -111,14 +111,13 @@ class CallerLeft extends Error {}
 
 /** Throws CallerLeft, and the ReplicaErrors too-large and limit-exceeded. */
 export async function readBody(
-  { request, admitted }: Pick<PlainRequest, "request" | "admitted">,
+  { request, admitted, options }: PlainRequest,
   { requestMaxBytes }: Pick<RpcLimits, "requestMaxBytes">,
 ): Promise<Uint8Array> {
   if ((contentLength(request) ?? 0) > requestMaxBytes + envelopeBytes) throw requestTooLarge(requestMaxBytes);
   const chunks: Uint8Array[] = [];
-  const body: AsyncIterable<Uint8Array> = request.iterator({ destroyOnReturn: false });
   try {
-    for await (const chunk of body) {
+    for await (const chunk of admitted.input.body(request)) {
       const problem = admitted.receive(chunk.length);
       if (problem) throw problem;
       chunks.push(chunk);
@@ -126,6 +125,7 @@ export async function readBody(
   } catch (thrown) {
     throw thrown instanceof ReplicaError ? thrown : new CallerLeft();
   }
-  admitted.received();
+  const refusal = admitted.received(options.deadlineMs);
+  if (refusal) throw refusal;
   return chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks);
 }

@@ -148,12 +148,7 @@ export class PlainRoutes {
     const { key, query, options } = call;
     refuseForeign(call);
     const forward = flagFrom(query, "forward", true);
-    let value = await readBody(call, this.#options.limits);
-    if (takesJson(call.request)) {
-      const json = readJson(value);
-      if ("problem" in json) throw invalidField("body", `${json.problem}; ${jsonHint}`);
-      value = Buffer.from(json.text);
-    }
+    const value = await this.#readValue(call);
     const put = create(PutRequestSchema, { key, value });
     const { header } = await this.#options.calls.put(put, options, forward);
     const { json, encoding } = showValue(value);
@@ -167,6 +162,15 @@ export class PlainRoutes {
       leaderId: JSON.stringify(shownId(header?.leaderId ?? 0n)),
     });
     return { status: 200, body };
+  }
+
+  /** A function of its own, so that the body and its parsed forms don't stay in memory while the write waits. */
+  async #readValue(call: PlainCall): Promise<Uint8Array> {
+    const body = await readBody(call, this.#options.limits);
+    if (!takesJson(call.request)) return body;
+    const json = readJson(body);
+    if ("problem" in json) throw invalidField("body", `${json.problem}; ${jsonHint}`);
+    return Buffer.from(json.text);
   }
 
   async #deleteKey(call: PlainCall): Promise<PlainAnswer> {

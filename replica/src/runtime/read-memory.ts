@@ -5,8 +5,12 @@ import { ReplicaError } from "./replica-api.ts";
 /** Estimated memory of a key, value or lease in a response in addition to its bytes. */
 export const ITEM_OVERHEAD_BYTES = 200;
 
-export function memoryOf({ key, value }: KeyValue): number {
-  return key.length + value.length + ITEM_OVERHEAD_BYTES;
+export function bytesOf({ key, value }: KeyValue): number {
+  return key.length + value.length;
+}
+
+export function memoryOf(keyValue: KeyValue): number {
+  return bytesOf(keyValue) + ITEM_OVERHEAD_BYTES;
 }
 
 export type MemoryLimits = Pick<
