@@ -111,7 +111,7 @@ export class Keyspace {
     return keyValue === undefined ? undefined : jsonFrom<T>(keyValue.value);
   }
 
-  /** Deletes all keys in one change. With `previous`, at most 10,000 keys. */
+  /** Deletes all keys in one change. With `previous`, at most 10,000 keys and 4 MiB. */
   async delete(key: BytesLike, options: DeleteOptions = {}): Promise<DeleteResult> {
     checkWriteNames(options, "delete");
     const operation = deleteOperation(this.#scope, key, options);

@@ -38,8 +38,9 @@ export function addDelete(program: Command, io: CliIo): void {
       "after",
       `
 All keys are deleted in one change. Before cluster version 3, and with --previous, more than 10,000 keys are deleted in
-several steps, each a separate change. In the meantime other clients see the range partly deleted, and a key that they
-write may remain. If the command is interrupted, run it again.
+several steps, each a separate change. With --previous, so are keys with more than 4 MiB in total. In the meantime other
+clients see the range partly deleted, and a key that they write may remain.
+If the command is interrupted, run it again.
 ${example("rstore del greeting", "rstore del users/ --prefix")}`,
     )
     .action(async (keyText: string, flags: DeleteFlags, command: Command) => {
