@@ -6,13 +6,14 @@ import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const value = Buffer.alloc(1_000_000);
 
-/** Makes a control group below that of this process. Undefined if the system does not allow that. */
+/** Makes a control group for the limit, and one in it for the replica. Undefined if the system does not allow that. */
 function makeMemoryGroup(): string | undefined {
   try {
     const own = /^\d+:memory:(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
     if (own === undefined) return undefined;
     const folder = join("/sys/fs/cgroup/memory", own, `rstore-test-${process.pid}`);
     mkdirSync(folder);
+    mkdirSync(join(folder, "replica"));
     return folder;
   } catch {
     return undefined;
@@ -20,13 +21,15 @@ function makeMemoryGroup(): string | undefined {
 }
 
 const group = makeMemoryGroup();
-afterAll(() => group && rmdirSync(group));
+afterAll(() => {
+  if (group !== undefined) for (const folder of [join(group, "replica"), group]) rmdirSync(folder);
+});
 
 it.skipIf(announced(group === undefined && "a memory limit needs root, and control groups of version 1"))(
   "a replica refuses a list that would exceed its memory limit, alone or with unsent responses, and serves one that fits",
   async () => {
     writeFileSync(join(group!, "memory.limit_in_bytes"), "512M");
-    const launcher = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', group!];
+    const launcher = ["sh", "-c", 'echo $$ >"$0/replica/cgroup.procs" && exec "$@"', group!];
     const cluster = await clusterForTest(1, {
       launcher,
       settings: { requestTimeoutMs: 60_000, txnMaxOperations: 250 },

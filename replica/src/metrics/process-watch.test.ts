@@ -14,6 +14,7 @@ it("finds the memory limit of the process's control group, with version 1 and ve
   const one = `5:cpu,cpuacct:/other\n4:memory:${service}\n0::/\n`;
   expect(memoryLimitFiles(one)).toContain(`/sys/fs/cgroup/memory${service}/memory.limit_in_bytes`);
   expect(memoryLimitFiles(`0::${service}\n`)[0]).toBe(`/sys/fs/cgroup${service}/memory.max`);
+  expect(memoryLimitFiles(`0::${service}\n`)).toContain("/sys/fs/cgroup/system.slice/memory.max");
 });
 
 it("reads the resident memory that the kernel cannot reclaim", () => {

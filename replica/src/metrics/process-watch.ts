@@ -23,7 +23,7 @@ export interface Resources {
 export class ProcessWatch {
   readonly #version: string;
   readonly #eventLoopDelay: { observe(seconds: number): void };
-  readonly #limitFiles = memoryLimitFiles(firstText(["/proc/self/cgroup"]) ?? "");
+  readonly #limitFiles = memoryLimitFiles(textOf("/proc/self/cgroup") ?? "");
   #timer: NodeJS.Timeout | undefined;
   #dueMs = 0;
 
@@ -49,15 +49,15 @@ export class ProcessWatch {
       node: process.versions.node,
       loopActiveSeconds: performance.eventLoopUtilization().active / 1000,
       heapLimitBytes: getHeapStatistics().heap_size_limit,
-      memoryLimitBytes: limitFrom(firstText(this.#limitFiles)),
-      anonymousMemoryBytes: anonymousFrom(firstText(["/proc/self/status"])),
+      memoryLimitBytes: lowestLimit(this.#limitFiles),
+      anonymousMemoryBytes: anonymousFrom(textOf("/proc/self/status")),
     };
   }
 
   resources(): Resources {
     const { memoryLimitBytes = Number.POSITIVE_INFINITY, anonymousMemoryBytes } = this.read();
     return {
-      cpuWaitMs: cpuWaitFrom(firstText(["/proc/self/schedstat"])),
+      cpuWaitMs: cpuWaitFrom(textOf("/proc/self/schedstat")),
       memoryBytes: Math.min(memoryLimitBytes, totalmem()),
       anonymousBytes: anonymousMemoryBytes,
     };
@@ -76,19 +76,27 @@ export class ProcessWatch {
 }
 
 /**
- * The files of control groups of version 2 and 1, on the host and within a container. `groups` is the content of
- * /proc/self/cgroup.
+ * The files of the control group and its parents, for version 2 and 1. In a container, the own group may be the root.
+ * `groups` is the content of /proc/self/cgroup.
  */
 export function memoryLimitFiles(groups: string): readonly string[] {
   const root = "/sys/fs/cgroup";
   const path = /^0::(.*)$/m.exec(groups)?.[1] ?? "";
   const versionOnePath = /^\d+:(?:[^:\n]+,)?memory(?:,[^:\n]+)?:(.*)$/m.exec(groups)?.[1] ?? "";
   return [
-    `${root}${path}/memory.max`,
-    `${root}/memory.max`,
-    `${root}/memory${versionOnePath}/memory.limit_in_bytes`,
-    `${root}/memory/memory.limit_in_bytes`,
+    ...withParents(path).map((group) => `${root}${group}/memory.max`),
+    ...withParents(versionOnePath).map((group) => `${root}/memory${group}/memory.limit_in_bytes`),
   ];
+}
+
+function withParents(path: string): readonly string[] {
+  const names = path.split("/");
+  return names.map((_, up) => names.slice(0, names.length - up).join("/"));
+}
+
+function lowestLimit(files: readonly string[]): number | undefined {
+  const limits = files.flatMap((file) => limitFrom(textOf(file)) ?? []);
+  return limits.length === 0 ? undefined : Math.min(...limits);
 }
 
 export function limitFrom(text: string | undefined): number | undefined {
@@ -106,13 +114,11 @@ export function cpuWaitFrom(schedstat: string | undefined): number | undefined {
   return nanoseconds === undefined ? undefined : Number(nanoseconds) / 1e6;
 }
 
-function firstText(files: readonly string[]): string | undefined {
-  for (const file of files) {
-    try {
-      return readFileSync(file, "utf8");
-    } catch {
-      // The file does not exist on this system.
-    }
+function textOf(file: string): string | undefined {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    // The file does not exist on this system.
+    return undefined;
   }
-  return undefined;
 }

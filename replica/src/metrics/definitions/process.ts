@@ -23,7 +23,7 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
   },
   {
     name: "rstore_process_memory_limit_bytes",
-    help: "Memory limit of the process' control group; absent if there is none.",
+    help: "Lowest memory limit of the process' control group and its parents; absent if there is none.",
     type: "gauge",
     read: ({ memoryLimitBytes }) => memoryLimitBytes,
   },
