@@ -8,9 +8,9 @@ import { WatchPacer } from "./watch-pacer.ts";
 
 const valueBytes = 1024 * 1024;
 
-function open({ desk }: DeskHarness, key: string): WatchStream {
+function open({ desk }: DeskHarness, key: string, start?: number): WatchStream {
   const range = { start: Buffer.from(key), end: undefined };
-  const target = { id: 1, range, start: undefined, previous: false, puts: true, deletes: true };
+  const target = { id: 1, range, start, previous: false, puts: true, deletes: true };
   return desk.open({ targets: [target], progressIntervalMs: 60_000 });
 }
 
@@ -130,4 +130,18 @@ test("messages with an excess do not take all turns", async () => {
   send("small", 0);
   await clock.settle();
   expect(sent).toEqual(["a", "b", "small", "c"]);
+});
+
+test("streams that read a large value at different times share one copy of it", async () => {
+  const harness = new DeskHarness({});
+  harness.store.put({ ...anyPut(), key: Buffer.from("large"), value: Buffer.alloc(valueBytes) });
+  const read = async (): Promise<Uint8Array | undefined> => {
+    const stream = open(harness, "large", Number(harness.store.revision));
+    await stream.next();
+    const [output] = await Promise.all([stream.next(), harness.turn()]);
+    return output?.type === "events" ? output.events[0]?.keyValue.value : undefined;
+  };
+  const first = await read();
+  expect(first?.length).toBe(valueBytes);
+  expect((await read()) === first).toBe(true);
 });

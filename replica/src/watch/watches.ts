@@ -5,6 +5,7 @@ import { decodeEvent, type EventRecord, eventKeyText } from "../mvcc/records.ts"
 import { type StepBudget, StepMeter } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { KeyValue } from "../mvcc/types.ts";
+import { EventCopies } from "./event-copies.ts";
 import { Watch, type WatchEvent, type WatchTarget } from "./watch.ts";
 import type { WatchCall, WatchNote, WatchOutput } from "./watch-call.ts";
 import { WatchGroup } from "./watch-group.ts";
@@ -40,6 +41,7 @@ interface StoredEvent extends Revision {
  */
 export class Watches {
   readonly #options: WatchesOptions;
+  readonly #copies = new EventCopies();
   /** By the next revision, if the group is at its beginning. A group within a revision is not in this map. */
   readonly #groups = new Map<number, WatchGroup>();
   /** Groups that were up to date before the newest changes. They are read first. */
@@ -293,8 +295,8 @@ export class Watches {
         parked.push(watch);
         return;
       }
-      plain ??= plainEvent(keyValueOf(state, key, value));
-      if (target.previous) full ??= withPrevious(plain, store.before(event));
+      plain ??= plainEvent(this.#copies.of(keyValueOf(state, key, value)));
+      if (target.previous) full ??= withPrevious(plain, store.before(event), this.#copies);
       watch.gather(target.previous ? full! : plain, messageMaxBytes);
       group.gathering.add(watch);
     });
@@ -311,16 +313,11 @@ function isBefore(a: Revision, b: Revision): boolean {
 
 function plainEvent(keyValue: KeyValue): WatchEvent {
   const bytes = EVENT_OVERHEAD_BYTES + keyValue.key.length + keyValue.value.length;
-  return { keyValue: copyOf(keyValue), previous: undefined, bytes };
+  return { keyValue, previous: undefined, bytes };
 }
 
-function withPrevious(event: WatchEvent, previous: KeyValue | undefined): WatchEvent {
+function withPrevious(event: WatchEvent, previous: KeyValue | undefined, copies: EventCopies): WatchEvent {
   if (previous === undefined) return event;
   const bytes = event.bytes + previous.key.length + previous.value.length;
-  return { keyValue: event.keyValue, previous: copyOf(previous), bytes };
-}
-
-/** A copy, because records are views of a larger buffer, and a slow caller would keep all of it in memory. */
-function copyOf(keyValue: KeyValue): KeyValue {
-  return { ...keyValue, key: new Uint8Array(keyValue.key), value: new Uint8Array(keyValue.value) };
+  return { keyValue: event.keyValue, previous: copies.of(previous), bytes };
 }
