@@ -263,7 +263,7 @@ function serveClients(
     ? [createEtcdApi({ api, logins, config, isFull, memory, limits, metrics, log })]
     : [];
   const apis = [createBackupApi(api, { limits, log }), ...etcd];
-  return createClientServer({ api, logins, apis, ...port });
+  return createClientServer({ api, logins, apis, memoryUse: probes.resources, ...port });
 }
 
 interface OpenPorts {

@@ -75,6 +75,13 @@ export class ServerConnection {
   #hasLeft: Promise<void> | undefined;
   #resolveLeft: () => void = () => {};
 
+  /** Bytes of responses that are not written to the socket yet. */
+  get waitingBytes(): number {
+    let bytes = 0;
+    for (const { unsent } of this.#streams.values()) for (const data of unsent) bytes += data.length;
+    return bytes;
+  }
+
   /** Pings a silent caller, closes the connection if it does not answer, and closes an idle connection. */
   sweep(nowMs: number, timeouts: SweepTimeouts): void {
     this.#guard.renew();

@@ -90,6 +90,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "request.unanswered": null,
   "connection.failed": null,
   "connection.refused": "problem",
+  "connection.stalled": null,
   "connection.cut": null,
   "certificate.loaded": null,
   "certificate.refused": "problem",

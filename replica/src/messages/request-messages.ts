@@ -128,6 +128,16 @@ export const requestMessages = defineMessages({
     meaning: "There are too many connections at once.",
     action: "Let clients reuse and share connections, or raise --connections-max.",
   },
+  "connection.stalled": {
+    level: "warn",
+    text: "closed {connections} connections that did not take {unsentMiB} MiB of responses, because memory is short",
+    fields: { connections: "how many were closed", unsentMiB: "the data that waited for them" },
+    repeats: { everyMs: 10_000, by: [] },
+    meaning:
+      "The replica takes more than 70 % of its memory limit, and callers have stopped reading or are behind a slow link. Their calls fail as with any lost connection.",
+    action:
+      "Find the watchers that don't read their events, store smaller values, or raise the memory limit.",
+  },
   "connection.cut": {
     level: "warn",
     text: "{connections} connections did not end in time and were closed",

@@ -48,6 +48,7 @@ import { PlainRoutes } from "./plain-routes.ts";
 import { reflectionRoutes } from "./reflection-service.ts";
 import { RequestLog } from "./request-log.ts";
 import { connectionWindowBytes, Sessions } from "./sessions.ts";
+import { type MemoryUse, StalledReaders } from "./stalled-readers.ts";
 import { StreamPlaces } from "./stream-places.ts";
 import { defaultTimeouts, type ServerTimeouts } from "./timeouts.ts";
 import { encodeGrpcMessage } from "./unary-wire.ts";
@@ -68,6 +69,8 @@ export interface ClientServerOptions {
   /** Assigns request ids and logs requests. By default, nothing is logged. */
   readonly requests?: RequestLog | undefined;
   readonly log?: Logger | undefined;
+  /** Without it, no connection is closed for lack of memory. */
+  readonly memoryUse?: MemoryUse;
   readonly timeouts?: Partial<ServerTimeouts>;
   /** The origins whose pages can call from a browser, in the format of the setting. None by default. */
   readonly allowedOrigins?: string;
@@ -127,6 +130,7 @@ class Server {
   readonly #timeouts: ServerTimeouts;
   readonly #admission: Admission;
   readonly #sessions: Sessions;
+  readonly #stalled: StalledReaders | undefined;
   readonly #shutdown = new AbortController();
   readonly #sockets = new Set<Socket>();
   readonly #connect: ConnectHandler;
@@ -154,6 +158,7 @@ class Server {
     this.#origins = new AllowedOrigins(options.allowedOrigins ?? "");
     this.#admission = new Admission(limits, this.#timeouts);
     this.#sessions = new Sessions(this.#timeouts);
+    this.#stalled = options.memoryUse && new StalledReaders(options.memoryUse, log);
     const calls = new KvCalls(api, limits, metrics);
     const streams = new StreamPlaces(limits.streamsMax);
     const service = { limits, log };
@@ -203,10 +208,7 @@ class Server {
     }
     this.#listener = createConnectionListener({
       http1: this.#http1,
-      http2: (socket) => {
-        if (this.#port === undefined) this.#http2.emit("connection", socket);
-        else this.#port.accept(socket);
-      },
+      http2: (socket) => this.#acceptHttp2(socket),
       firstBytesTimeoutMs: this.#timeouts.headersTimeoutMs,
       tls,
     });
@@ -282,6 +284,12 @@ class Server {
     });
   }
 
+  #acceptHttp2(socket: Socket): void {
+    this.#stalled?.add(socket);
+    if (this.#port === undefined) this.#http2.emit("connection", socket);
+    else this.#port.accept(socket);
+  }
+
   #refuse(socket: Socket): void {
     const { metrics, log, limits } = this.#options;
     // The caller may have closed the connection already.
@@ -308,6 +316,7 @@ class Server {
       this.#handle(request, response);
     };
     server.on("request", handle);
+    server.on("connection", (socket) => this.#stalled?.add(socket));
     guardRequests(server);
     return server;
   }
@@ -390,6 +399,7 @@ class Server {
     const nowMs = performance.now();
     const cutOff = this.#admission.sweep(nowMs);
     if (cutOff > 0) this.#options.metrics.api.requestsCutOff.increment(cutOff);
+    this.#stalled?.sweep((socket) => this.#port?.waitingBytes(socket) ?? 0, this.unsentBytes);
     // Callers of a removed member would keep their connections, although the Service or load balancer in between has others.
     if (this.#options.api.identity().removedIndex !== undefined) void this.#port?.close();
     if (this.#port === undefined) this.#sessions.sweep(nowMs);

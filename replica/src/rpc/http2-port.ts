@@ -26,7 +26,7 @@ export interface Http2PortOptions {
 /** The HTTP/2 connections of the client port. */
 export class Http2Port {
   readonly #options: Http2PortOptions;
-  readonly #connections = new Set<ServerConnection>();
+  readonly #connections = new Map<Socket, ServerConnection>();
 
   constructor(options: Http2PortOptions) {
     this.#options = options;
@@ -48,15 +48,20 @@ export class Http2Port {
       },
       failed,
     });
-    this.#connections.add(connection);
+    this.#connections.set(socket, connection);
     socket.once("close", () => {
-      this.#connections.delete(connection);
+      this.#connections.delete(socket);
       bridge.close();
     });
   }
 
+  /** Bytes of responses that are not written to this socket yet. */
+  waitingBytes(socket: Socket): number {
+    return this.#connections.get(socket)?.waitingBytes ?? 0;
+  }
+
   sweep(nowMs: number): void {
-    for (const connection of this.#connections) connection.sweep(nowMs, this.#options.timeouts);
+    for (const connection of this.#connections.values()) connection.sweep(nowMs, this.#options.timeouts);
   }
 
   /**
@@ -64,6 +69,6 @@ export class Http2Port {
    * informed.
    */
   async close(): Promise<void> {
-    await Promise.all([...this.#connections].map((connection) => connection.leave()));
+    await Promise.all([...this.#connections.values()].map((connection) => connection.leave()));
   }
 }

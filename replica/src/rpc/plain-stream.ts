@@ -107,7 +107,8 @@ class PlainStream {
   }
 
   #write(part: () => string): boolean {
-    return this.#response.write(part());
+    // Node.js would keep a string and its encoded copy until the caller has taken it.
+    return this.#response.write(Buffer.from(part()));
   }
 
   #refuse(thrown: unknown, to: ReportTo): void {
