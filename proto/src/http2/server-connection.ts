@@ -82,6 +82,12 @@ export class ServerConnection {
     return bytes;
   }
 
+  /** Sends a frame without effect, for a caller whose pings are not being read. */
+  showAlive(): void {
+    this.#output.frame(frameTypes.settings, 0, 0);
+    this.#output.flush();
+  }
+
   /** Pings a silent caller, closes the connection if it does not answer, and closes an idle connection. */
   sweep(nowMs: number, timeouts: SweepTimeouts): void {
     this.#guard.renew();

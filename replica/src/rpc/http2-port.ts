@@ -61,7 +61,11 @@ export class Http2Port {
   }
 
   sweep(nowMs: number): void {
-    for (const connection of this.#connections.values()) connection.sweep(nowMs, this.#options.timeouts);
+    for (const [socket, connection] of this.#connections) {
+      // Its input waits for a turn. The client library would close the connection after two silent seconds.
+      if (socket.isPaused()) connection.showAlive();
+      connection.sweep(nowMs, this.#options.timeouts);
+    }
   }
 
   /**

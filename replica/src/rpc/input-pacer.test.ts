@@ -5,6 +5,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { PutRequestSchema } from "@rstore/proto/rstore/v1/kv";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { InputPacer, inputLimits } from "./input-pacer.ts";
+import type { NodeRequest } from "./node-request.ts";
 import { type Harness, rawCall, startHarness, until } from "./rpc-harness.ts";
 
 const chunk = Buffer.alloc(64 * 1024);
@@ -31,7 +32,7 @@ it("completes the first requests of a burst before it reads the last ones, and i
   const pacer = new InputPacer();
   const { read, ended } = burst(pacer, 200, 8);
   for (let count = 0; count < 2; count++) await turn();
-  expect(read.length).toBeLessThanOrEqual(3 * turnChunks);
+  expect(read.length).toBeLessThanOrEqual(4 * turnChunks);
   expect(pacer.overloadedSinceMs).toBeDefined();
   await ended;
   expect(read.lastIndexOf(50)).toBeLessThan(read.indexOf(150));
@@ -147,4 +148,43 @@ describe.each<[string, (harness: Harness) => Put]>([
     expect(refusals[0]).toContain("inflight_wait_max_ms");
     expect(count + refusals.length).toBe(200);
   });
+});
+
+it("completes requests while a burst still waits, if their data arrives between turns", async () => {
+  const pacer = new InputPacer();
+  const socket = new PassThrough();
+  let chunks = 0;
+  pacer.read(socket, () => chunks++);
+  pacer.requestBegins(socket);
+  const others = burst(pacer, 400, 1);
+  for (let count = 0; count < 2; count++) await turn();
+  for (let count = 0; count < 16; count++) socket.write(chunk);
+  await new Promise((resolve) => process.nextTick(resolve));
+  expect(chunks).toBe(16);
+  await others.ended;
+});
+
+it("keeps the order of pipelined bodies of HTTP/1.1", async () => {
+  const pacer = new InputPacer();
+  const others = burst(pacer, 400, 1);
+  await turn();
+  const ofConnection = { httpVersionMajor: 1, socket: {} };
+  const read: number[] = [];
+  const bodies = [chunk, Buffer.alloc(1)].map(async (body) => {
+    const request = Object.assign(new PassThrough().end(body), ofConnection) as unknown as NodeRequest;
+    for await (const { length } of pacer.body(request)) read.push(length);
+  });
+  await Promise.all([...bodies, others.ended]);
+  expect(read).toEqual([chunk.length, 1]);
+});
+
+it("shows a caller of HTTP/2 that its connection is alive while its input waits", async () => {
+  const read = vi.spyOn(InputPacer.prototype, "read");
+  const harness = await startHarness({ timeouts: { sweepIntervalMs: 10 } });
+  onTestFinished(() => harness.close());
+  const session = harness.session();
+  await once(session, "remoteSettings");
+  read.mock.calls[0]![0].pause();
+  const [settings] = await once(session, "remoteSettings");
+  expect(settings.maxConcurrentStreams).toBe(4096);
 });

@@ -2,7 +2,7 @@ import type { Readable } from "node:stream";
 import type { NodeRequest } from "./node-request.ts";
 
 export const inputLimits = {
-  /** Bytes that are read from all callers in one turn of the event loop. */
+  /** Bytes of all callers that pass at once in a turn of the event loop. As many bytes follow from the queue. */
   turnMaxBytes: 2 * 1024 * 1024,
   /** Chunks that have waited get this much time in a turn. The last chunk of a request takes longest, because it is decoded then. */
   turnMaxMs: 50,
@@ -37,8 +37,9 @@ interface WaitingChunk {
  */
 export class InputPacer {
   readonly #places = new WeakMap<object, Place>();
-  /** In the order of their places. A connection has at most one chunk here for each of its readers. */
+  /** In the order of their places. A connection has at most one chunk here. */
   readonly #waiting: WaitingChunk[] = [];
+  readonly #withWaitingBody = new WeakSet<object>();
   #nextNumber = 0;
   #turnBytes = 0;
   #isTurnDue = false;
@@ -84,9 +85,19 @@ export class InputPacer {
     // By default, the iterator would destroy the request, and with it the connection and the response.
     const chunks: AsyncIterable<Uint8Array> = request.iterator({ destroyOnReturn: false });
     for await (const chunk of chunks) {
-      if (socket) await this.#take(socket, chunk.length);
+      if (socket) await this.#takeInOrder(socket, chunk.length);
       yield chunk;
     }
+  }
+
+  /** A small body must not pass a large one that was pipelined before it. */
+  async #takeInOrder(connection: object, bytes: number): Promise<void> {
+    while (this.#withWaitingBody.has(connection)) await new Promise((resolve) => setImmediate(resolve));
+    const turn = this.#take(connection, bytes);
+    if (turn === undefined) return;
+    this.#withWaitingBody.add(connection);
+    await turn;
+    this.#withWaitingBody.delete(connection);
   }
 
   /** Returns undefined if a chunk may be handled at once. Otherwise the promise resolves when it may. */
@@ -95,7 +106,8 @@ export class InputPacer {
     const place = this.#placeOf(connection, inputLimits.placeMaxBytes);
     place.usedBytes += bytes;
     this.#setNextTurn();
-    if (this.#waiting.length === 0 && this.#turnBytes < inputLimits.turnMaxBytes) {
+    const isFirst = place.number < (this.#waiting[0]?.place.number ?? Number.POSITIVE_INFINITY);
+    if (isFirst && this.#turnBytes < inputLimits.turnMaxBytes) {
       this.#turnBytes += bytes;
       return undefined;
     }
@@ -133,6 +145,7 @@ export class InputPacer {
     if (this.#waiting.length < inputLimits.overloadChunks) this.#overloadedSinceMs = undefined;
     else this.#overloadedSinceMs ??= performance.now();
     this.#isTurnDue = false;
-    if (this.#turnBytes > 0) this.#setNextTurn();
+    this.#turnBytes = 0;
+    if (this.#waiting.length > 0) this.#setNextTurn();
   }
 }
