@@ -29,7 +29,10 @@ export class ReportingWatch extends Watch {
     let isDone = false;
     const end = (error: unknown): void => {
       isDone = true;
-      if (hasStatus(error)) answered();
+      const status = (error as { statusCode?: number } | null | undefined)?.statusCode;
+      if (status !== undefined) answered();
+      // The server may return with a restored etcd, and a watch from a future version is silent. This event causes a new list.
+      if (!isOpen && (status === undefined || status >= 500)) callback("ERROR", { code: 410 });
       if (isOpen && isRegularEnd(error)) worked();
       done(error);
     };
@@ -54,10 +57,6 @@ export class ReportingWatch extends Watch {
       return new AbortController();
     }
   }
-}
-
-function hasStatus(error: unknown): boolean {
-  return typeof (error as { statusCode?: unknown } | null)?.statusCode === "number";
 }
 
 /** The server closed the watch, or its timeout passed without an event. */

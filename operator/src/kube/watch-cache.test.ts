@@ -217,3 +217,16 @@ it("retries after unreadable credentials, even when a watch is renewed", async (
     KubeConfig.prototype.applySecurityAuthentication = authenticate;
   }
 });
+
+it.each([
+  ["is lost", (response: ServerResponse) => void response.destroy()],
+  ["is unavailable", refuse(503)],
+])("lists again when the server %s, since it may return at an older version", async (_, fail) => {
+  onWatch = fail;
+  watchPods(await listen());
+  await pauses(1);
+  const items = [{ metadata: { name: "new", resourceVersion: "2" } }];
+  onList = (response) => answer(response, 200, { metadata: { resourceVersion: "2" }, items });
+  expect(await pauses(3)).toEqual(growing.slice(0, 3));
+  expect(changes).toEqual(["new"]);
+});

@@ -85,7 +85,8 @@ export class WatchCache<T extends KubernetesObject> {
     try {
       const { items, resourceVersion } = await client.list<T>(kind, this.#options);
       this.#answered();
-      this.#worked();
+      // Later lists follow failed watches, whose attempts must still get rarer.
+      if (!this.#synced) this.#worked();
       this.#synced = true;
       return { ...kind, items: items.map((item) => outline(item)), metadata: { resourceVersion } };
     } catch (error) {
