@@ -50,7 +50,7 @@ it("keeps connections that take their data, although more always waits for them"
   memory.anonymousBytes = memory.memoryBytes;
   const sockets = ["a", "b", "c"].map(open);
   for (let count = 0; count < 3; count++) {
-    for (const socket of sockets) socket.bytesWritten += MIB / 2;
+    for (const socket of sockets) socket.bytesWritten += MIB / 32;
     sweep(1);
   }
   expect(closed).toEqual([]);

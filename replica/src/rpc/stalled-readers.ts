@@ -9,8 +9,8 @@ const PRESSURE_SHARE = 0.7;
 const KEPT_SHARE = 1 / 8;
 /** A connection with fewer unsent bytes is never closed. */
 const UNSENT_MIN_BYTES = 64 * 1024;
-/** A connection is stalled if it has sent less than this share of its unsent bytes since the last sweep. */
-const PROGRESS_SHARE = 1 / 4;
+/** A connection is stalled if it has sent fewer bytes since the last sweep. Pings and renewals are no progress. */
+const PROGRESS_MIN_BYTES = 16 * 1024;
 /** After this many sweeps, a stalled connection is taken for stopped, and not for slow. */
 export const STOPPED_SWEEPS = 30;
 
@@ -24,7 +24,7 @@ interface Backlog {
 }
 
 /**
- * Closes connections that don't take their data, if the replica would otherwise be killed for its memory. A stream may pause
+ * Closes connections that don't take their data, when the memory of the replica is short. A stream may pause
  * for any time and keeps a message meanwhile, so one large value can take a megabyte for each watcher.
  */
 export class StalledReaders {
@@ -56,7 +56,7 @@ export class StalledReaders {
       if (unsentBytes < UNSENT_MIN_BYTES) continue;
       const sentBytes = socket.bytesWritten - socket.writableLength;
       const before = earlier.get(socket);
-      const isStalled = before && sentBytes - before.sentBytes < before.unsentBytes * PROGRESS_SHARE;
+      const isStalled = before && sentBytes - before.sentBytes < PROGRESS_MIN_BYTES;
       const stalledSweeps = isStalled ? before.stalledSweeps + 1 : 0;
       this.#backlogs.set(socket, { socket, sentBytes, unsentBytes, stalledSweeps });
     }
