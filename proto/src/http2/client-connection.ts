@@ -74,7 +74,7 @@ export class ClientConnection {
       () => {},
       () => this.#sender.sendAll(),
     );
-    this.#sender = new StreamSender(socket, this.#output, {
+    this.#sender = new StreamSender("client", socket, this.#output, {
       sent: (stream) => {
         stream.isSent = true;
       },

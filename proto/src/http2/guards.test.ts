@@ -204,7 +204,8 @@ test.each([
   const [near, far] = duplexPair();
   const headers = encodeHeaders({ ":status": 200 });
   new ServerConnection(far, {
-    limits,
+    // The caller does not wait for its responses.
+    limits: { ...limits, streamsMax: flood + 1 },
     accept: (stream) => ({ data() {}, end: () => stream.respond(headers, Buffer.from("a")), closed() {} }),
     failed: () => {},
   });

@@ -45,7 +45,7 @@ export class ServerConnection {
       () => this.#sender.sendAll(),
     );
     this.#life = new ConnectionLife(socket, this.#output, this.#ids);
-    this.#sender = new StreamSender(socket, this.#output, {
+    this.#sender = new StreamSender("server", socket, this.#output, {
       sent: (stream) => this.#answered(stream),
       drained: (stream) => this.#drained(stream),
     });

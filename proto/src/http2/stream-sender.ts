@@ -32,12 +32,16 @@ export interface SenderEvents<Stream extends SendingStream> {
   drained(stream: Stream): void;
 }
 
-/** Bodies wait while more than this is buffered for the socket. */
-const writeAheadMaxBytes = 1024 * 1024;
+/**
+ * Bodies wait while more than this is buffered for the socket. A TLS socket keeps a buffer as large as its largest write, and a
+ * server has thousands of sockets.
+ */
+const writeAheadMaxBytes = { client: 1024 * 1024, server: 64 * 1024 } as const;
 const tableSizeOfZero = Buffer.from([0x20]);
 
 /** Sends bodies as fast as the other side's windows and the socket allow (RFC 9113 §5.2). */
 export class StreamSender<Stream extends SendingStream> {
+  readonly #writeAheadMaxBytes: number;
   readonly #socket: Duplex;
   readonly #output: FrameWriter;
   readonly #events: SenderEvents<Stream>;
@@ -48,7 +52,8 @@ export class StreamSender<Stream extends SendingStream> {
   #isTableShrunk = false;
   #isTableSizeDue = false;
 
-  constructor(socket: Duplex, output: FrameWriter, events: SenderEvents<Stream>) {
+  constructor(side: "client" | "server", socket: Duplex, output: FrameWriter, events: SenderEvents<Stream>) {
+    this.#writeAheadMaxBytes = writeAheadMaxBytes[side];
     this.#socket = socket;
     this.#output = output;
     this.#events = events;
@@ -95,7 +100,7 @@ export class StreamSender<Stream extends SendingStream> {
     if (this.#isSending) return;
     this.#isSending = true;
     for (const stream of this.#ready) {
-      if (this.#socket.writableLength + this.#output.sizeBytes >= writeAheadMaxBytes) break;
+      if (this.#socket.writableLength + this.#output.sizeBytes >= this.#writeAheadMaxBytes) break;
       if (stream.unsent.length > 0 && this.#windowBytes <= 0) continue;
       this.#ready.delete(stream);
       this.#sendFrame(stream);

@@ -123,7 +123,7 @@ test("trailers are sent later if the socket is full", async () => {
   caller.socket.pause();
   caller.frames.headers(1, 1, encodeHeaders({ ...fields, ":path": "/long" }));
   caller.flush();
-  await expect.poll(() => port.heldBytes()).toBeGreaterThanOrEqual(mebibyte);
+  await expect.poll(() => port.heldBytes()).toBeGreaterThanOrEqual(64 * 1024);
   caller.frames.headers(1, 3, encodeHeaders({ ...fields, ":path": "/short" }));
   caller.flush();
   await expect.poll(() => port.codes).toEqual([0]);
