@@ -84,7 +84,7 @@ export const requestMessages = defineMessages({
     meaning:
       "There are more requests at once than the replica can read or hold in memory. The caller was asked to slow down.",
     action:
-      "Send fewer requests at once, or raise the limit if there is enough memory. `proposalQueueMaxBytes`: the leader's disks are too slow. `inflight_wait_max_ms` is half of the request's timeout: large requests arrive faster than the replica can read them.",
+      "Send fewer requests at once, or raise the limit if there is enough memory. `proposalQueueMaxBytes`: the leader's disks are too slow. `inflight_wait_max_ms` is half of the request's timeout: large requests arrive faster than the replica can read them. `inflight_low_memory_bytes`: the same, and the replica needs a higher memory limit.",
   },
   "request.declined": {
     level: "warn",

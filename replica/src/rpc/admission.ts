@@ -21,15 +21,17 @@ export class AdmittedRequest {
   heldBytes = 0;
   /** The part of `heldBytes` that is the response. */
   responseBytes = 0;
+  /** The bytes of a large body that is complete and was not refused. */
+  acceptedBytes = 0;
   /** The sweep ends the request at this time, on the clock of `performance.now()`. */
   expiresMs: number;
-  readonly #arrivedMs: number;
+  readonly arrivedMs: number;
   #left = false;
 
   constructor(admission: Admission, abort: () => void, arrivedMs: number, bodyTimeoutMs: number) {
     this.#admission = admission;
     this.abort = abort;
-    this.#arrivedMs = arrivedMs;
+    this.arrivedMs = arrivedMs;
     this.expiresMs = arrivedMs + bodyTimeoutMs;
   }
 
@@ -47,22 +49,10 @@ export class AdmittedRequest {
     return this.#admission.reserve(this, bytes);
   }
 
-  /**
-   * The body is complete. From now on, the deadline limits the time. Returns a refusal if overload has cost the request more
-   * time than it has left. Otherwise all large requests would wait until their deadlines, and none would succeed.
-   */
+  /** The body is complete. From now on, the deadline limits the time. Under overload, a large request may be refused. */
   received(deadlineMs: number): ReplicaError | undefined {
     this.expiresMs = Number.POSITIVE_INFINITY;
-    const { overloadedSinceMs } = this.input;
-    if (overloadedSinceMs === undefined || this.receivedBytes <= inputLimits.smallMaxBytes) return undefined;
-    const sinceMs = Math.max(this.#arrivedMs, overloadedSinceMs);
-    const waitMaxMs = Math.max(0, Math.round((deadlineMs - sinceMs) / 2));
-    if (performance.now() - sinceMs <= waitMaxMs) return undefined;
-    return limitExceeded(
-      "inflight_wait_max_ms",
-      waitMaxMs,
-      "too many large requests arrive at once; slow down and try again",
-    );
+    return this.#admission.accept(this, deadlineMs);
   }
 
   /** Counts the response. Its bytes are in memory until the caller receives them. */
@@ -83,10 +73,13 @@ export class AdmittedRequest {
  */
 export class Admission {
   readonly input = new InputPacer();
+  /** The server keeps this current while the input is overloaded. */
+  isMemoryShort = false;
   readonly #limits: RpcLimits;
   readonly #timeouts: AdmissionTimeouts;
   readonly #requests = new Set<AdmittedRequest>();
   #bytes = 0;
+  #acceptedBytes = 0;
   #responseBytes = 0;
   #idle: () => void = () => {};
 
@@ -143,6 +136,28 @@ export class Admission {
     return limitExceeded("inflight_max_bytes", inflightMaxBytes, advice);
   }
 
+  accept(request: AdmittedRequest, deadlineMs: number): ReplicaError | undefined {
+    if (request.receivedBytes <= inputLimits.smallMaxBytes) return undefined;
+    const refusal = this.#overloadRefusal(request, deadlineMs);
+    if (refusal !== undefined || !this.#requests.has(request)) return refusal;
+    request.acceptedBytes = request.receivedBytes;
+    this.#acceptedBytes += request.acceptedBytes;
+    return undefined;
+  }
+
+  #overloadRefusal({ arrivedMs }: AdmittedRequest, deadlineMs: number): ReplicaError | undefined {
+    const { overloadedSinceMs } = this.input;
+    if (overloadedSinceMs === undefined) return undefined;
+    if (this.isMemoryShort && this.#acceptedBytes >= lowMemoryMaxBytes) {
+      return limitExceeded("inflight_low_memory_bytes", lowMemoryMaxBytes, overloadAdvice);
+    }
+    // Without this limit, all large requests would wait until their deadlines, and none would succeed.
+    const sinceMs = Math.max(arrivedMs, overloadedSinceMs);
+    const waitMaxMs = Math.max(0, Math.round((deadlineMs - sinceMs) / 2));
+    if (performance.now() - sinceMs <= waitMaxMs) return undefined;
+    return limitExceeded("inflight_wait_max_ms", waitMaxMs, overloadAdvice);
+  }
+
   answered(request: AdmittedRequest, bytes: number): void {
     request.expiresMs = performance.now() + this.#timeouts.sendTimeoutMs;
     this.#count(request, bytes, bytes);
@@ -151,6 +166,7 @@ export class Admission {
   leave(request: AdmittedRequest): void {
     this.#requests.delete(request);
     this.#bytes -= request.heldBytes;
+    this.#acceptedBytes -= request.acceptedBytes;
     this.#responseBytes -= request.responseBytes;
     if (this.#requests.size === 0) this.#idle();
   }
@@ -187,6 +203,9 @@ export class Admission {
 }
 
 const urgentPlaces = 64;
+/** Enough to keep the log busy. A write needs several times its size until it is applied. */
+const lowMemoryMaxBytes = 16 * 1024 * 1024;
+const overloadAdvice = "too many large requests arrive at once; slow down and try again";
 const advice = "try again when other requests have finished";
 
 /** gRPC puts five bytes before a message. They don't count against its size limit. */

@@ -42,13 +42,14 @@ import { kvHotCalls, kvRoutes } from "./kv-service.ts";
 import { LeaseCalls } from "./lease-calls.ts";
 import { leaseRoutes } from "./lease-service.ts";
 import { maintenanceRoutes } from "./maintenance-service.ts";
+import { isMemoryShort, type MemoryUse } from "./memory-use.ts";
 import { type NodeRequest, type NodeResponse, pathOf, refuseBody } from "./node-request.ts";
 import { jsonAnswer, refusalAnswer, sendAnswer } from "./plain-answer.ts";
 import { PlainRoutes } from "./plain-routes.ts";
 import { reflectionRoutes } from "./reflection-service.ts";
 import { RequestLog } from "./request-log.ts";
 import { connectionWindowBytes, Sessions } from "./sessions.ts";
-import { type MemoryUse, StalledReaders } from "./stalled-readers.ts";
+import { StalledReaders } from "./stalled-readers.ts";
 import { StreamPlaces } from "./stream-places.ts";
 import { defaultTimeouts, type ServerTimeouts } from "./timeouts.ts";
 import { encodeGrpcMessage } from "./unary-wire.ts";
@@ -69,8 +70,8 @@ export interface ClientServerOptions {
   /** Assigns request ids and logs requests. By default, nothing is logged. */
   readonly requests?: RequestLog | undefined;
   readonly log?: Logger | undefined;
-  /** Without it, no connection is closed for lack of memory. */
-  readonly memoryUse?: MemoryUse;
+  /** Without it, memory never counts as short. */
+  readonly memoryUse?: () => MemoryUse;
   readonly timeouts?: Partial<ServerTimeouts>;
   /** The origins whose pages can call from a browser, in the format of the setting. None by default. */
   readonly allowedOrigins?: string;
@@ -399,6 +400,9 @@ class Server {
     const nowMs = performance.now();
     const cutOff = this.#admission.sweep(nowMs);
     if (cutOff > 0) this.#options.metrics.api.requestsCutOff.increment(cutOff);
+    const isOverloaded = this.#admission.input.overloadedSinceMs !== undefined;
+    const memory = isOverloaded ? this.#options.memoryUse?.() : undefined;
+    this.#admission.isMemoryShort = memory !== undefined && isMemoryShort(memory);
     this.#stalled?.sweep((socket) => this.#port?.waitingBytes(socket) ?? 0, this.unsentBytes);
     // Callers of a removed member would keep their connections, although the Service or load balancer in between has others.
     if (this.#options.api.identity().removedIndex !== undefined) void this.#port?.close();

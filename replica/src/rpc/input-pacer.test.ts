@@ -4,9 +4,12 @@ import { PassThrough } from "node:stream";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { PutRequestSchema } from "@rstore/proto/rstore/v1/kv";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { Admission, type AdmittedRequest } from "./admission.ts";
+import { testLimits } from "./fake-replica.ts";
 import { InputPacer, inputLimits } from "./input-pacer.ts";
 import type { NodeRequest } from "./node-request.ts";
 import { type Harness, rawCall, startHarness, until } from "./rpc-harness.ts";
+import { defaultTimeouts } from "./timeouts.ts";
 
 const chunk = Buffer.alloc(64 * 1024);
 const turnChunks = inputLimits.turnMaxBytes / chunk.length;
@@ -187,4 +190,22 @@ it("shows a caller of HTTP/2 that its connection is alive while its input waits"
   read.mock.calls[0]![0].pause();
   const [settings] = await once(session, "remoteSettings");
   expect(settings.maxConcurrentStreams).toBe(4096);
+});
+
+it("an overloaded port accepts few large requests at a time while memory is short", () => {
+  const bytes = 16 * 1024 * 1024;
+  const limits = { ...testLimits, requestMaxBytes: bytes, inflightMaxBytes: 10 * bytes };
+  const admission = new Admission(limits, defaultTimeouts);
+  vi.spyOn(admission.input, "overloadedSinceMs", "get").mockReturnValue(0);
+  const requests: AdmittedRequest[] = [];
+  const refusalOf = (bodyBytes: number): string | undefined => {
+    const request = admission.enter(0, () => {}) as AdmittedRequest;
+    requests.push(request);
+    return (request.receive(bodyBytes) ?? request.received(Number.POSITIVE_INFINITY))?.detail.subject;
+  };
+  expect([refusalOf(bytes), refusalOf(bytes)]).toEqual([undefined, undefined]);
+  admission.isMemoryShort = true;
+  expect([refusalOf(bytes), refusalOf(1)]).toEqual(["inflight_low_memory_bytes", undefined]);
+  for (const request of requests) request.leave();
+  expect(refusalOf(bytes)).toBeUndefined();
 });

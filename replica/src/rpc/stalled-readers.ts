@@ -1,11 +1,9 @@
 import type { Socket } from "node:net";
 import type { Logger } from "../log.ts";
-import type { Resources } from "../metrics/process-watch.ts";
 import { MIB } from "../runtime/setting-types.ts";
+import { isMemoryShort, type MemoryUse } from "./memory-use.ts";
 
-/** Connections are closed only if the process takes more than this share of its memory. */
-const PRESSURE_SHARE = 0.7;
-/** Stalled connections may then keep this share. */
+/** The share of the memory that stalled connections may keep when it is short. */
 const KEPT_SHARE = 1 / 8;
 /** A connection with fewer unsent bytes is never closed. */
 const UNSENT_MIN_BYTES = 64 * 1024;
@@ -13,8 +11,6 @@ const UNSENT_MIN_BYTES = 64 * 1024;
 const PROGRESS_MIN_BYTES = 16 * 1024;
 /** After this many sweeps, a stalled connection is taken for stopped, and not for slow. */
 export const STOPPED_SWEEPS = 30;
-
-export type MemoryUse = () => Pick<Resources, "memoryBytes" | "anonymousBytes">;
 
 interface Backlog {
   readonly socket: Socket;
@@ -28,12 +24,12 @@ interface Backlog {
  * for any time and keeps a message meanwhile, so one large value can take a megabyte for each watcher.
  */
 export class StalledReaders {
-  readonly #memory: MemoryUse;
+  readonly #memory: () => MemoryUse;
   readonly #log: Logger | undefined;
   readonly #sockets = new Set<Socket>();
   #backlogs = new Map<Socket, Backlog>();
 
-  constructor(memory: MemoryUse, log: Logger | undefined) {
+  constructor(memory: () => MemoryUse, log: Logger | undefined) {
     this.#memory = memory;
     this.#log = log;
   }
@@ -65,13 +61,13 @@ export class StalledReaders {
   }
 
   #makeRoom(stalled: readonly Backlog[], unaryBytes: number): void {
-    const { memoryBytes, anonymousBytes = 0 } = this.#memory();
-    if (anonymousBytes <= memoryBytes * PRESSURE_SHARE) return;
+    const memory = this.#memory();
+    if (!isMemoryShort(memory)) return;
     const totalBytes = stalled.reduce((sum, { unsentBytes }) => sum + unsentBytes, 0);
     let keptBytes = totalBytes;
     let connections = 0;
     for (const { socket, unsentBytes } of stalled.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-      if (keptBytes <= memoryBytes * KEPT_SHARE + unaryBytes) break;
+      if (keptBytes <= memory.memoryBytes * KEPT_SHARE + unaryBytes) break;
       socket.destroy();
       keptBytes -= unsentBytes;
       connections++;
