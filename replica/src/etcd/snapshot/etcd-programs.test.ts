@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { Metrics } from "../../metrics.ts";
+import type { KeyValue, RangeStep } from "../../mvcc/types.ts";
 import { createClientServer } from "../../rpc/client-server.ts";
 import { testLimits } from "../../rpc/fake-replica.ts";
 import { createEtcdApi } from "../etcd-api.ts";
@@ -44,10 +45,15 @@ async function restore(): Promise<Etcd> {
 
 /** Returns all keys of the store in the format of etcdctl. */
 function keysOfStore(): Answer["kvs"] {
-  const all = { start: new Uint8Array(0), end: new Uint8Array(0), revision: undefined };
   const limits = { reverse: false, keysOnly: false, countOnly: false, maxKeys: 1000, maxBytes: 2 ** 30 };
-  const { keyValues, next } = store.api.rangeStep({ ...all, ...limits });
-  expect(next).toBeUndefined();
+  const keyValues: KeyValue[] = [];
+  let left: RangeStep["next"] = { start: new Uint8Array(0), end: new Uint8Array(0) };
+  // A step also has a time limit.
+  while (left !== undefined) {
+    const step: RangeStep = store.api.rangeStep({ ...left, ...limits, revision: undefined });
+    keyValues.push(...step.keyValues);
+    left = step.next;
+  }
   return keyValues.map(({ key, value, createRevision, modRevision, version, lease }) => ({
     key: Buffer.from(key).toString("base64"),
     create_revision: Number(createRevision),
