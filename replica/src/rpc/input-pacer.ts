@@ -138,7 +138,7 @@ export class InputPacer {
       const { bytes, resume } = this.#waiting.shift()!;
       this.#turnBytes += bytes;
       resume();
-      // Lets the chunk be handled, within this turn.
+      // The reader handles the chunk now, so that its time counts for this turn.
       await new Promise((resolve) => process.nextTick(resolve));
       if (performance.now() >= endMs) break;
     }

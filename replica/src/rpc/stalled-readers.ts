@@ -9,7 +9,7 @@ const KEPT_SHARE = 1 / 8;
 const UNSENT_MIN_BYTES = 64 * 1024;
 /** A connection is stalled if it has sent fewer bytes since the last sweep. Pings and renewals are no progress. */
 const PROGRESS_MIN_BYTES = 16 * 1024;
-/** After this many sweeps, a stalled connection is taken for stopped, and not for slow. */
+/** A connection that has stalled for this many sweeps counts as stopped, and is closed first. */
 export const STOPPED_SWEEPS = 30;
 
 interface Backlog {

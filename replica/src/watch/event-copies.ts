@@ -1,6 +1,6 @@
 import type { KeyValue } from "../mvcc/types.ts";
 
-/** Smaller values are about within each stream's share of the memory for watches, even with 10,000 streams. */
+/** Smaller values are not shared: a copy for each of 10,000 streams takes at most 160 MiB. */
 const SHARED_MIN_BYTES = 16 * 1024;
 const SHARED_MAX_VALUES = 4096;
 
