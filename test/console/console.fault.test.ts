@@ -31,7 +31,11 @@ describe.skipIf(announced(missingChromium))("the console in a browser", { timeou
     prepare: (page: Page) => Promise<void> = async () => {},
   ): Promise<OpenPage> {
     const page = await browser.newPage(options);
-    onTestFinished(() => page.close());
+    onTestFinished(async () => {
+      // The page asks for its state until it is closed. A route that is fetching one then fails.
+      await page.unrouteAll({ behavior: "ignoreErrors" });
+      await page.close();
+    });
     const complaints: string[] = [];
     const requests: string[] = [];
     page.on("pageerror", (error) => complaints.push(error.message));
