@@ -34,16 +34,18 @@ export class ResultsFile extends JsonReporter {
     const { root } = this.ctx.config;
     const failures: Failure[] = [
       ...modules.flatMap(failuresOf),
-      ...unhandled.map((error) => {
-        const file = error.VITEST_TEST_PATH;
-        const where = typeof file === "string" ? `${relative(root, file)}, unhandled` : "unhandled";
-        return { where, text: describeErrors([error]) };
-      }),
+      ...unhandled.map((error) => ({ where: originOf(error, root), text: describeErrors([error]) })),
     ];
     const durations = modules.map(durationOf);
     const path = resolve(root, this.options.outputFile!);
     writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, "utf8")), failures, durations }));
   }
+}
+
+/** vitest records the file and the test that ran last. An earlier test may have caused the error. */
+function originOf({ VITEST_TEST_PATH: file, VITEST_TEST_NAME: test }: SerializedError, root: string): string {
+  const when = typeof test === "string" ? `unhandled in or after "${test}"` : "unhandled";
+  return typeof file === "string" ? `${relative(root, file)}, ${when}` : when;
 }
 
 function durationOf(module: TestModule): FileDuration {

@@ -17,7 +17,7 @@ const failingTests = `
   test("cause", () => Promise.reject(new Error("fetch failed", { cause: new Error("connection refused") })));
   test("no error", () => Promise.reject({ reason: "no space" }));
   test("no stack", () => Promise.reject(Object.assign(new Error("no frames"), { stack: null })));
-  test("unhandled", () => new Promise((resolve) => {
+  test("hasty", () => new Promise((resolve) => {
     void Promise.reject(new Error("nobody waited"));
     setImmediate(resolve);
   }));
@@ -54,7 +54,7 @@ it.each([
   ["an error without a stack", "Error: no frames"],
   ["results that are cut off", "incomplete: proto/test-results-cut.json"],
   ["results without their failures", "incomplete: proto/test-results-plain.json"],
-  ["an unhandled error", "a.test.ts, unhandled\n    Error: nobody waited"],
+  ["an unhandled error and its test", 'a.test.ts, unhandled in or after "hasty"\n    Error: nobody waited'],
   ["the error of a group's hook", "a.test.ts > group\n    Error: the store did not start"],
 ])("the summary of CI shows %s", (_, text) => {
   expect(summary).toContain(text);
