@@ -67,6 +67,21 @@ describe("a write in JSON with a condition that may be misspelled", () => {
     expect(await write("Batch", { operations: [{ txn: request }] })).toContain(field);
   });
 
+  it.each(["NOT_EQUAL", "!=", "relation_less", "2"])("is refused with the relation %s", async (relation) => {
+    const txn = { compares: [{ key, relation, version: "0" }], success };
+    const advice = /unknown relation .* use RELATION_EQUAL, RELATION_NOT_EQUAL/;
+    expect(await write("Txn", txn)).toMatch(advice);
+    expect(await write("Txn", { success: [{ txn }] })).toMatch(advice);
+    expect(await write("Batch", { operations: [{ txn }] })).toMatch(advice);
+  });
+
+  it.each(["RELATION_LESS", "RELATION_UNSPECIFIED", 2, null])(
+    "is accepted with the relation %s",
+    async (relation) => {
+      expect(await write("Txn", { compares: [{ key, relation, version: "0" }], success })).toBe("tried");
+    },
+  );
+
   it("is accepted in a transaction without unknown fields", async () => {
     const compares = [
       { key, mod_revision: "1" },

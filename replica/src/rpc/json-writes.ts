@@ -1,8 +1,10 @@
 import type { DescMessage } from "@bufbuild/protobuf";
 import {
+  CompareSchema,
   DeleteRequestSchema,
   OperationSchema,
   PutRequestSchema,
+  RelationSchema,
   TxnRequestSchema,
 } from "@rstore/proto/rstore/v1/kv";
 import { LeaseService } from "@rstore/proto/rstore/v1/lease";
@@ -70,7 +72,8 @@ function problemOfTxn(schema: DescMessage, part: JsonObject): string | undefined
   if (unknown !== undefined) {
     return `has the unknown field ${JSON.stringify(unknown)} in a transaction, which may be a misspelled condition: correct or remove it`;
   }
-  const changed = problemOfScalars(schema, part);
+  const changed =
+    problemOfScalars(schema, part) ?? (schema === CompareSchema ? problemOfRelation(part) : undefined);
   if (changed !== undefined) return changed;
   for (const field of schema.fields) {
     if (field.message === undefined) continue;
@@ -81,6 +84,13 @@ function problemOfTxn(schema: DescMessage, part: JsonObject): string | undefined
     }
   }
   return undefined;
+}
+
+/** The decoder ignores an unknown name of an enum value, so `NOT_EQUAL` would compare for equality. */
+function problemOfRelation({ relation }: JsonObject): string | undefined {
+  const names = RelationSchema.values.map(({ name }) => name);
+  if (typeof relation !== "string" || names.includes(relation)) return undefined;
+  return `has the unknown relation ${JSON.stringify(relation)} in a transaction: use ${names.slice(1, -1).join(", ")} or ${names.at(-1)}`;
 }
 
 /** `beside` is an unknown field of the message that contains the write. */
