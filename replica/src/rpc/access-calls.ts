@@ -160,7 +160,9 @@ function permissionToWire({ right, start, end }: Permission): KeyPermission {
 
 function permissionFrom(permission: KeyPermission | undefined): Permission {
   const right = (Object.keys(wireRights) as Right[]).find((name) => wireRights[name] === permission?.right);
-  if (right === undefined) throw invalidField("permission.right", "must be READ, WRITE or READ_WRITE");
+  if (right === undefined) {
+    throw invalidField("permission.right", "must be RIGHT_READ, RIGHT_WRITE or RIGHT_READ_WRITE");
+  }
   return { right, ...rangeFrom(permission) };
 }
 

@@ -74,6 +74,12 @@ describe("MembershipService", () => {
     expect(api.calls).toEqual([]);
   });
 
+  it("names the kinds of members as JSON accepts them", async () => {
+    const members = [{ ...voter, kind: MemberKind.UNSPECIFIED }];
+    const error = await failure(client().changeMembership({ members }));
+    expect(error.rawMessage).toContain("must be MEMBER_KIND_VOTER or MEMBER_KIND_LEARNER");
+  });
+
   it("says that the last voter can't be removed", async () => {
     const error = await failure(client().changeMembership({ members: [] }));
     expect(error.rawMessage).toContain("can't remove its last voter");

@@ -192,7 +192,7 @@ function wireKind(kind: TargetMember["kind"] | undefined): WireMemberKind {
 function targetKind(kind: WireMemberKind, where: string): TargetMember["kind"] {
   if (kind === WireMemberKind.VOTER) return "voter";
   if (kind === WireMemberKind.LEARNER) return "learner";
-  throw invalidField("members.kind", `${where} must be VOTER or LEARNER`);
+  throw invalidField("members.kind", `${where} must be MEMBER_KIND_VOTER or MEMBER_KIND_LEARNER`);
 }
 
 /** An empty URL keeps the present one. */
