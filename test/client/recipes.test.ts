@@ -130,6 +130,15 @@ describe("recipes with a real replica", () => {
     expect(keyValues.map(({ value }) => textFrom(value))).toEqual(jobs);
   });
 
+  it("a queue takes jobs that were put under names that are not UTF-8", async () => {
+    const client = cluster().client();
+    const queue = new Queue(client, "latin");
+    for (const name of ["é", "ü"]) await client.put(Buffer.from(`latin/job/${name}`, "latin1"), name);
+    const both = await queue.take(async (first) => [first, await queue.take((second) => second)]);
+    expect(both.map(({ value }) => textFrom(value))).toEqual(["é", "ü"]);
+    expect((await client.range({ prefix: "latin/" })).count).toBe(0n);
+  });
+
   it("recipes refuse an option that they don't have", async () => {
     const client = cluster().client();
     const queue = new Queue(client, "options");

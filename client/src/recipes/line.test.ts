@@ -69,6 +69,18 @@ test("a client watches the key that was created directly before its own, whateve
   expect(watch).toHaveBeenCalledWith({ key: "job/1" }, expect.objectContaining({ startRevision: 6n }));
 });
 
+test("a client finds the line of a name that begins with a byte-order mark", async () => {
+  const name = "\uFEFFjob";
+  const lines = [[row(`${name}/a1`, 3n, 0xa1n), row(`${name}/0000000000000007`, 5n, 7n)]];
+  const { store } = storeWith(
+    () => lines[0]!,
+    () => lines[0]!.shift(),
+  );
+  const watch = vi.spyOn(store, "watch");
+  await takeTurn(store, { name, value: "" }, () => {}, {});
+  expect(watch).toHaveBeenCalledExactlyOnceWith({ key: `${name}/a1` }, expect.anything());
+});
+
 test("a client does not take the key of another for its own, though both have the same revision", async () => {
   const lines = [[row("job/9", own.createRevision, 9n)], [own]];
   const { store, leases } = storeWith(() => lines.shift()!);

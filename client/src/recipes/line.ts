@@ -1,5 +1,5 @@
 import { anySignal } from "../any-signal.ts";
-import { textFrom } from "../bytes.ts";
+import { textFromUtf8 } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { timeoutField } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
@@ -269,7 +269,8 @@ async function readLine(store: Keyspace, name: string): Promise<Line> {
   for await (const page of store.rangePages({ prefix, keysOnly: true })) {
     at = page.revision;
     for (const { key: bytes, createRevision, lease } of page.keyValues) {
-      const key = textFrom(bytes);
+      // `textFrom` would drop a byte-order mark at the start of the name.
+      const key = textFromUtf8(bytes) ?? "";
       if (isOfLine(key.slice(prefix.length), lease)) waiters.push({ key, lease, createRevision });
     }
   }

@@ -1,5 +1,5 @@
 import { anySignal } from "../any-signal.ts";
-import { idText, textFrom } from "../bytes.ts";
+import { bytesFrom, concatBytes, idText, mapKeyFrom, textFrom } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { refuseOptions } from "../call-options.ts";
 import { RstoreError } from "../errors.ts";
@@ -40,7 +40,7 @@ export interface Job {
 }
 
 interface ClaimedJob extends Pick<Job, "value" | "token"> {
-  readonly id: string;
+  readonly id: Uint8Array;
 }
 
 /**
@@ -138,11 +138,11 @@ export class Queue {
         // The loss of the lease cancels the call in progress. The caller has not canceled anything.
         throw lease.signal.aborted && signal?.aborted !== true ? lease.signal.reason : error;
       });
-      const result = await whileHeld(this.#store, { key: `claim/${id}`, token, lease }, () =>
+      const result = await whileHeld(this.#store, { key: claimKey(id), token, lease }, () =>
         task({ value, token, signal: either }),
       );
       if (await this.#remove(id, token)) return result;
-      const message = `the claim of job ${id} ended before the task did, so another worker repeats the job`;
+      const message = `the claim of job ${textFrom(id)} ended before the task did, so another worker repeats the job`;
       throw new RstoreError("lease-not-found", message);
     } finally {
       // This also deletes the claim.
@@ -151,20 +151,20 @@ export class Queue {
   }
 
   /** Removes a job whose task has returned. Returns false if the claim has ended. */
-  async #remove(id: string, token: bigint): Promise<boolean> {
+  async #remove(id: Uint8Array, token: bigint): Promise<boolean> {
     try {
       const { succeeded } = await this.#store.txn({
-        compares: [{ key: `claim/${id}`, createRevision: token }],
+        compares: [{ key: claimKey(id), createRevision: token }],
         success: [
-          { type: "delete", key: `job/${id}` },
-          { type: "delete", key: `claim/${id}` },
+          { type: "delete", key: jobKey(id) },
+          { type: "delete", key: claimKey(id) },
         ],
       });
       return succeeded;
     } catch (error) {
       if (!(error instanceof RstoreError)) throw error;
       const { reason, outcome, facts } = error;
-      const message = `the task of job ${id} is done, but the call to remove the job failed, so the job may be repeated: ${error.message}`;
+      const message = `the task of job ${textFrom(id)} is done, but the call to remove the job failed, so the job may be repeated: ${error.message}`;
       throw new RstoreError(reason, message, { outcome, facts, cause: error });
     }
   }
@@ -201,7 +201,7 @@ export class Queue {
     // A worker that is done deletes the job, and directly after it the claim.
     let doneClaim: string | undefined;
     await untilChange(changes, signal, ({ type, key: bytes }) => {
-      const key = textFrom(bytes);
+      const key = mapKeyFrom(bytes);
       if (type === "put") return key.startsWith("job/");
       if (key.startsWith("job/")) doneClaim = `claim/${key.slice("job/".length)}`;
       return key.startsWith("claim/") && key !== doneClaim;
@@ -212,10 +212,10 @@ export class Queue {
   async #firstFree(
     count: number,
     signal: AbortSignal,
-  ): Promise<{ readonly ids: readonly string[]; readonly revision: bigint }> {
+  ): Promise<{ readonly ids: readonly Uint8Array[]; readonly revision: bigint }> {
     const claims = await this.#store.range({ prefix: "claim/", keysOnly: true, signal });
     const { revision } = claims;
-    const claimed = new Set(claims.keyValues.map(({ key }) => textFrom(key).slice("claim/".length)));
+    const claimed = new Set(claims.keyValues.map(({ key }) => mapKeyFrom(key).slice("claim/".length)));
     const jobs = await this.#store.range({
       prefix: "job/",
       keysOnly: true,
@@ -223,9 +223,18 @@ export class Queue {
       revision,
       signal,
     });
-    const ids = jobs.keyValues.map(({ key }) => textFrom(key).slice("job/".length));
-    return { ids: ids.filter((id) => !claimed.has(id)).slice(0, count), revision };
+    const ids = jobs.keyValues.map(({ key }) => key.subarray("job/".length));
+    return { ids: ids.filter((id) => !claimed.has(mapKeyFrom(id))).slice(0, count), revision };
   }
+}
+
+/** An id is bytes, because another program may have put a job under a name that is not UTF-8. */
+function jobKey(id: Uint8Array): Uint8Array {
+  return concatBytes([bytesFrom("job/"), id]);
+}
+
+function claimKey(id: Uint8Array): Uint8Array {
+  return concatBytes([bytesFrom("claim/"), id]);
 }
 
 function isRefusedForSize(error: unknown): boolean {
@@ -234,15 +243,17 @@ function isRefusedForSize(error: unknown): boolean {
 }
 
 /** A transaction that claims and reads the first of these jobs that is still free. */
-function claimOfFirstFree([id, ...later]: readonly string[], lease: Lease): Txn {
+function claimOfFirstFree([id, ...later]: readonly Uint8Array[], lease: Lease): Txn {
+  const job = jobKey(id!);
+  const claim = claimKey(id!);
   return {
     compares: [
-      { key: `job/${id}`, exists: true },
-      { key: `claim/${id}`, exists: false },
+      { key: job, exists: true },
+      { key: claim, exists: false },
     ],
     success: [
-      { type: "put", key: `claim/${id}`, value: "", lease },
-      { type: "get", key: `job/${id}` },
+      { type: "put", key: claim, value: "", lease },
+      { type: "get", key: job },
     ],
     failure: later.length === 0 ? [] : [{ type: "txn", ...claimOfFirstFree(later, lease) }],
   };
@@ -250,9 +261,9 @@ function claimOfFirstFree([id, ...later]: readonly string[], lease: Lease): Txn 
 
 /** The job that {@link claimOfFirstFree} has claimed; undefined if none was free. */
 function claimedJob(
-  [id, ...later]: readonly string[],
+  [id, ...later]: readonly Uint8Array[],
   { succeeded, results }: TxnRun,
-): { readonly id: string; readonly value: Uint8Array } | undefined {
+): Omit<ClaimedJob, "token"> | undefined {
   if (succeeded) return { id: id!, value: (results[1] as TxnOperationResult<TxnGet>).keyValue!.value };
   return later.length === 0 ? undefined : claimedJob(later, results[0] as TxnRun);
 }

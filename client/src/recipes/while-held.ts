@@ -1,15 +1,16 @@
+import { bytesFrom, textFrom } from "../bytes.ts";
 import type { BackgroundOptions } from "../calls.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import type { Lease } from "../leases.ts";
-import type { ReadOptions } from "../types.ts";
+import type { BytesLike, ReadOptions } from "../types.ts";
 
 const checksPerTtl = 3;
 const intervalMaxMs = 5_000;
 
 /** The key that stands for a lock, a leadership or the claim of a job. */
 interface Hold {
-  readonly key: string;
+  readonly key: BytesLike;
   /** The create revision of the key. */
   readonly token: bigint;
   readonly lease: Lease;
@@ -33,7 +34,7 @@ export async function whileHeld<T>(
     };
     const { keyValue } = await store.get(key, options);
     if (keyValue?.createRevision === token && keyValue.lease === lease.id) return;
-    const message = `the key ${key} was deleted or replaced: its lease has ended, or another client changed it`;
+    const message = `the key ${textFrom(bytesFrom(key))} was deleted or replaced: its lease has ended, or another client changed it`;
     lease.lose(new RstoreError("lease-not-found", message));
   };
   // If the store does not answer, the lease ends by itself.
