@@ -17,7 +17,7 @@ import {
   type KeyValue as WireKeyValue,
 } from "@rstore/proto/rstore/v1/kv";
 import { prefixEnd } from "./bytes.ts";
-import { countField, flagField, invalidField, revisionField } from "./call-fields.ts";
+import { countField, flagField, invalidField, nameOf, revisionField } from "./call-fields.ts";
 import { type KeyScope, ownBytes } from "./key-scope.ts";
 import type {
   AnswerHeader,
@@ -102,7 +102,9 @@ export function getOperation(key: BytesLike, options: ReadOptions): Operation {
 }
 
 export function leaseFrom(lease: LeaseLike): bigint {
-  return revisionField(typeof lease === "object" ? lease?.id : lease, "lease");
+  if (typeof lease !== "object") return revisionField(lease, "lease");
+  if (lease?.id === undefined) throw invalidField("lease", `must be a lease or its id, not ${nameOf(lease)}`);
+  return revisionField(lease.id, "lease");
 }
 
 export function deleteOperation(scope: KeyScope, key: BytesLike, options: DeleteOptions): Operation {

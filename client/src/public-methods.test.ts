@@ -125,6 +125,12 @@ test.each(rows)("%s refuses %s, and changes nothing", async (_method, _mistake, 
   expect((await client.get("app/a")).header.revision).toBe(revision);
 });
 
+test("the error for a lease that was not awaited names the promise", async () => {
+  const lease = any(Promise.resolve({ id: 7n }));
+  const error = await failure(clientOf([await replica()]).put("a", "1", { lease }));
+  expect(error.message).toBe("lease must be a lease or its id, not Promise; nothing was sent");
+});
+
 test("putJson takes an empty object, and a Set that has toJSON", async () => {
   const client = clientOf([await replica()]);
   await client.putJson("a", [{}, Object.assign(new Set([1]), { toJSON: () => [1] })]);
