@@ -1,6 +1,7 @@
 /**
  * Bundles a program of this checkout for replica/bin/compiled-sources.js, which decides when a new bundle is needed and
- * reads the result. FOLDER/PROGRAM.sources holds the name of the bundle and the contents of all its source files.
+ * reads the result. FOLDER/PROGRAM.sources holds the name of the bundle, the sizes of its files, and the contents of all
+ * its source files.
  *
  *   node client/scripts/compile-sources.ts rstore|rstore-replica FOLDER ASKED_MS
  *
@@ -70,7 +71,12 @@ function relativeUrl(folder: string, path: string): string {
  * new one.
  */
 function publish(bundle: string, inputs: Inputs): void {
-  const head = { bundle: basename(bundle), inputs: [...inputs].map(([name, bytes]) => [name, bytes.length]) };
+  const loaded = readdirSync(bundle).filter((name) => !name.endsWith(".map"));
+  const head = {
+    bundle: basename(bundle),
+    outputs: loaded.map((name) => [name, statSync(join(bundle, name)).size]),
+    inputs: [...inputs].map(([name, bytes]) => [name, bytes.length]),
+  };
   const record = join(bundle, "sources");
   writeFileSync(record, Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), ...inputs.values()]));
   renameSync(record, join(cache, `${program}.sources`));

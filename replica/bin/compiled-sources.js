@@ -3,7 +3,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 
 // An import would load all exports of these modules.
 const require = createRequire(import.meta.url);
-const { accessSync, constants, existsSync, mkdirSync, readFileSync } = require("node:fs");
+const { accessSync, constants, mkdirSync, readFileSync, statSync } = require("node:fs");
 const { join } = require("node:path");
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -29,7 +29,8 @@ export function compiledSources(program) {
 }
 
 /**
- * What the compiler left behind: a line of JSON that names the bundle and its sources, then their bytes.
+ * What the compiler left behind: a line of JSON that names the bundle, its files and its sources, then the bytes of the
+ * sources.
  *
  * @param {string} program
  */
@@ -37,16 +38,17 @@ function currentBundle(program) {
   try {
     const record = readFileSync(join(cache, `${program}.sources`));
     const head = record.indexOf("\n");
-    const { bundle, inputs } = JSON.parse(record.toString("utf8", 0, head));
+    const { bundle, outputs, inputs } = JSON.parse(record.toString("utf8", 0, head));
     let at = head + 1;
     for (const [name, length] of inputs) {
       if (!readFileSync(join(root, name)).equals(record.subarray(at, at + length))) return undefined;
       at += length;
     }
-    const path = join(cache, bundle, "main.js");
-    return existsSync(path) ? pathToFileURL(path) : undefined;
+    // The bundle is not flushed, so a power failure can leave its files empty or cut off beside a complete record.
+    const isComplete = outputs.every(([name, size]) => statSync(join(cache, bundle, name)).size === size);
+    return isComplete ? pathToFileURL(join(cache, bundle, "main.js")) : undefined;
   } catch {
-    // Nothing was compiled yet, or one of the sources was deleted.
+    // Nothing was compiled yet, or a source or a file of the bundle was deleted.
     return undefined;
   }
 }

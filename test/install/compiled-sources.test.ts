@@ -67,6 +67,18 @@ describe("a checkout's command line", () => {
     expect(bundles()).toHaveLength(1);
   });
 
+  it.each(["main.js", "package.json", "chunk-*.js"])(
+    "compiles again if a power failure has left %s of the bundle empty",
+    async (pattern) => {
+      await rstore("--version");
+      const files = globSync(`rstore/rstore@*/${pattern}`, { cwd: cache() });
+      expect(files).not.toEqual([]);
+      for (const file of files) writeFileSync(join(cache(), file), "");
+      expect(await rstore("--help")).toContain(description);
+      expect(bundles()).toHaveLength(2);
+    },
+  );
+
   it("runs the sources directly if no bundle can be stored", async () => {
     writeFileSync(cache(), "");
     expect(await rstore("--help")).toContain(description);
