@@ -1,4 +1,5 @@
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { acceptAbsoluteTargets } from "@rstore/proto/program/absolute-targets";
 import { type ListenAddress, listen } from "@rstore/proto/program/listen";
 import type { OperatorMetrics } from "../metrics/operator-metrics.ts";
 
@@ -33,6 +34,7 @@ export class StatusServer {
       }
     });
     this.#server.requestTimeout = 10_000;
+    acceptAbsoluteTargets(this.#server);
   }
 
   /** Returns the address that it listens on. */

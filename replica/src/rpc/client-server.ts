@@ -16,7 +16,7 @@ import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
 import { REQUEST_HEADERS_MAX_BYTES } from "@rstore/proto/words/limits";
 import { guardRequests } from "../guard-requests.ts";
-import { type ListenAddress, listen } from "../listen.ts";
+import { acceptAbsoluteTargets, type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
 import type { Metrics } from "../metrics.ts";
 import { type Logins, type ReplicaApi, ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";
@@ -319,6 +319,7 @@ class Server {
     server.on("request", handle);
     server.on("connection", (socket) => this.#stalled?.add(socket));
     guardRequests(server);
+    acceptAbsoluteTargets(server);
     return server;
   }
 

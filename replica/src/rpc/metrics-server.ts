@@ -1,6 +1,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
-import { type ListenAddress, listen } from "../listen.ts";
+import { acceptAbsoluteTargets, type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
 import type { Metrics } from "../metrics.ts";
 import { reused } from "../reused.ts";
@@ -79,6 +79,7 @@ export async function createMetricsServer(options: MetricsServerOptions): Promis
     requestTimeout: 10_000,
     keepAliveTimeout: 5000,
   });
+  acceptAbsoluteTargets(server);
   closeUnused(server);
   closeGreedy(server, options.answerMaxMs ?? ANSWER_MAX_MS);
   const origins = new AllowedOrigins(options.allowedOrigins ?? "");

@@ -1,4 +1,5 @@
 import { createServer, type ServerResponse } from "node:http";
+import { acceptAbsoluteTargets } from "@rstore/proto/program/absolute-targets";
 import { backupMetrics } from "@rstore/proto/program/backup-metrics";
 import { type ListenAddress, listen } from "@rstore/proto/program/listen";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -26,6 +27,7 @@ export async function serveStatus(
     }
   });
   server.requestTimeout = 10_000;
+  acceptAbsoluteTargets(server);
   const opened = await listen(server, address, "the status of backups").catch((cause: Error) => {
     throw new CliError(exitCodes.usage, `--status-listen: ${cause.message}`, { cause });
   });

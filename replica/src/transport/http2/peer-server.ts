@@ -5,7 +5,7 @@ import type { TLSSocket } from "node:tls";
 import { Code, type ConnectRouter, type ContextValues } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { guardRequests } from "../../guard-requests.ts";
-import { type ListenAddress, listen } from "../../listen.ts";
+import { acceptAbsoluteTargets, type ListenAddress, listen } from "../../listen.ts";
 import type { Logger } from "../../log.ts";
 import { replaceAuthority } from "../../request-authority.ts";
 import { type ConnectionListener, createConnectionListener } from "../../tls/connection-listener.ts";
@@ -120,6 +120,7 @@ class Http2PeerServer implements PeerServer {
       },
     );
     guardRequests(this.#h1);
+    acceptAbsoluteTargets(this.#h1);
     // This server receives its connections and never listens, but Node.js enforces its time-outs only after this event.
     this.#h1.emit("listening");
     const maxConcurrentStreams = 2 * limits.forwardMaxInflight;
