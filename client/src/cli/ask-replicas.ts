@@ -152,26 +152,35 @@ export async function eachStatus(
   return Promise.all(endpoints.map(one));
 }
 
+interface EndpointsToAsk {
+  readonly endpoints: string[];
+  /** Message for the user if the members could not be listed. Answers of the endpoints then don't cover the cluster. */
+  readonly incomplete?: string;
+}
+
 /**
  * The client URLs of all members, and the given endpoints that belong to other clusters. Just the given endpoints if none
  * returns the members.
  */
-export async function allEndpoints(context: CommandContext, given: boolean): Promise<string[]> {
+export async function allEndpoints(context: CommandContext, given: boolean): Promise<EndpointsToAsk> {
   // Without an endpoint, no check would fail.
   if (context.endpoints.length === 0) throw new CliError(exitCodes.usage, "--endpoints is empty");
-  if (given) return context.endpoints;
+  if (given) return { endpoints: context.endpoints };
   try {
     const list = await context.withClient(knownMembers);
     const urls = list.members
       .map(({ clientUrl }) => context.memberUrl(clientUrl))
       .filter((url) => url !== "");
-    if (urls.length === 0) return context.endpoints;
+    if (urls.length === 0) return { endpoints: context.endpoints };
     warnOfSharedUrls(context, list);
     // A member and the one that replaces it on the same host share a URL until the change ends.
-    return [...new Set(urls), ...(await foreignEndpoints(context, list, urls))];
+    return { endpoints: [...new Set(urls), ...(await foreignEndpoints(context, list, urls))] };
   } catch (error) {
-    if (error instanceof RstoreError) return context.endpoints;
-    throw error;
+    if (!(error instanceof RstoreError)) throw error;
+    return {
+      endpoints: context.endpoints,
+      incomplete: `only the given endpoints were asked, because the members could not be listed (${error.message}): run this again`,
+    };
   }
 }
 

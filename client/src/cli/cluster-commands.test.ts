@@ -95,6 +95,30 @@ test.each(["status", "hash"])(
   },
 );
 
+describe("if a replica answers only after the request for the members has failed", () => {
+  async function runLate(...command: string[]) {
+    const late = await replicaOf(0xc1n);
+    late.hooks.cluster = { listMembers: () => new Promise(() => {}) };
+    return runCli(["--endpoints", late.url, "--timeout", "2s", ...command]);
+  }
+
+  test.each([
+    ["status", 0],
+    ["health --members", 6],
+    ["hash", 6],
+  ])("%s says that it has not asked the other members, and ends with code %i", async (command, code) => {
+    expect(await runLate(...command.split(" "))).toMatchObject({
+      code,
+      stderr: expect.stringContaining("only the given endpoints were asked"),
+    });
+  });
+
+  test("hash does not call the members equal", async () => {
+    const { stdout } = await runLate("-o", "json", "hash");
+    expect(JSON.parse(stdout)).toMatchObject({ equal: false, replicas: [{ hash: "0000000000000007" }] });
+  });
+});
+
 test("hash names a blank replica without waiting for it, and compares the others at one revision", async () => {
   const [member, blank] = [await replicaOf(0xc1n), await replicaOf(0n)];
   member.hooks.maintenance!.status = () => ({ header: { ...member.header(), revision: 9n } });

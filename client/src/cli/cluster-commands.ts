@@ -57,7 +57,7 @@ function addStatus(program: Command, io: CliIo): void {
     .addHelpText("after", example("rstore status"))
     .action(async (flags: { readonly only?: boolean }, command: Command) => {
       const context = new CommandContext(io, command);
-      const endpoints = await allEndpoints(context, flags.only === true);
+      const { endpoints, incomplete } = await allEndpoints(context, flags.only === true);
       const all = await eachStatus(context, endpoints);
       throwIfCallerRefused(all);
       await context.print(all.map(statusJson), async () =>
@@ -71,6 +71,7 @@ function addStatus(program: Command, io: CliIo): void {
       const split = splitText(statuses);
       if (split !== undefined) context.progress(split);
       if (statuses.every((one) => one === undefined)) throw noneReached(context, endpoints);
+      if (incomplete !== undefined && statuses.some(canListMembers)) context.progress(incomplete);
       if (statuses.every(isBlank)) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
         context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
@@ -86,6 +87,10 @@ function addStatus(program: Command, io: CliIo): void {
 /** The role alone does not tell: a member is also "uninitialized" while it fetches its lost store from a peer. */
 function isBlank(status: ReplicaStatus | undefined): boolean {
   return status?.role === "uninitialized" && status.header.clusterId === 0n;
+}
+
+function canListMembers(status: ReplicaStatus | undefined): boolean {
+  return status !== undefined && status.role !== "uninitialized" && status.role !== "removed";
 }
 
 /** Also if the others answer with empty disks, or as learners on new ones. */
@@ -195,7 +200,7 @@ function addHash(program: Command, io: CliIo): void {
     .addHelpText("after", example("rstore hash"))
     .action(async (flags: { readonly only?: boolean }, command: Command) => {
       const context = new CommandContext(io, command);
-      const endpoints = await allEndpoints(context, flags.only === true);
+      const { endpoints, incomplete } = await allEndpoints(context, flags.only === true);
       // The result needs every member, so a slow one has the whole timeout.
       const statuses = await Promise.all(
         endpoints.map((endpoint) => askOne(context, endpoint, (client) => memberStatus(client, endpoint))),
@@ -214,7 +219,10 @@ function addHash(program: Command, io: CliIo): void {
       const split = flags.only === true ? undefined : splitText(statuses.map(({ result }) => result));
       const equal =
         split === undefined && hashes.size === 1 && all.every(({ result }) => result !== undefined);
-      await context.print({ equal, revision, replicas: all.map(hashJson) }, () => hashTable(all));
+      await context.print(
+        { equal: equal && incomplete === undefined, revision, replicas: all.map(hashJson) },
+        () => hashTable(all),
+      );
       for (const { endpoint, error } of all) {
         if (error !== undefined) context.progress(`${endpoint}: ${error.message}`);
       }
@@ -238,6 +246,7 @@ function addHash(program: Command, io: CliIo): void {
           "the hashes differ. If the compacted revisions differ, run this again; otherwise a replica's data is damaged";
         throw new CliError(exitCodes.error, message);
       }
+      if (incomplete !== undefined) throw new CliError(exitCodes.unavailable, incomplete);
     });
 }
 

@@ -28,7 +28,7 @@ export function addHealth(program: Command, io: CliIo): void {
     .addHelpText("after", example("rstore health --members", "rstore health --write && echo writable"))
     .action(async (flags: { readonly write?: boolean; readonly members?: boolean }, command: Command) => {
       const context = new CommandContext(io, command);
-      const endpoints = await allEndpoints(context, flags.members !== true);
+      const { endpoints, incomplete } = await allEndpoints(context, flags.members !== true);
       const asked = await Promise.all(
         endpoints.map((endpoint) => askHealth(context, endpoint, flags.write === true)),
       );
@@ -62,6 +62,7 @@ export function addHealth(program: Command, io: CliIo): void {
         context.progress(split);
       }
       if (!all.every(healthy)) throw new CliError(exitCodes.unavailable);
+      if (incomplete !== undefined) throw new CliError(exitCodes.unavailable, incomplete);
     });
 }
 
