@@ -1,4 +1,4 @@
-import { statfsSync, writeFileSync } from "node:fs";
+import { rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "@rstore/client";
 import { announced } from "@rstore/proto/testing/skips";
@@ -79,6 +79,38 @@ it.skipIf(announced(missing))(
       await eventually("another member leads", async () => (await cluster.leader()) !== cramped);
       await cluster.client().put("key", "value");
       await cramped.kill();
+    } finally {
+      await disk.remove();
+    }
+  },
+);
+
+it.skipIf(announced(missing))(
+  "a leader without room for a snapshot says so, and sends the snapshot when it has room",
+  { timeout: 300_000 },
+  async () => {
+    const disk = new FreezableDisk(64 * mebibyte);
+    try {
+      const cluster = await clusterForTest(0);
+      const settings = { logRetainedEntries: 1, logRetainedBytes: "1KiB", flushIntervalMs: 50 };
+      const dataDir = join(disk.folder, "data");
+      const leader = await cluster.addReplica({ ...settings, logLevel: "debug", dataDir });
+      await cluster.bootstrap(leader);
+      const client = cluster.client();
+      await eventually("the log no longer begins with the first entry", async () => {
+        await client.put("key", Buffer.alloc(2000));
+        return leader.log().includes("log.compacted");
+      });
+      // Enough for puts, but less than the margin of a snapshot.
+      const { bavail, bsize } = statfsSync(disk.folder);
+      const other = join(disk.folder, "other");
+      writeFileSync(other, Buffer.alloc(bavail * bsize - 14 * mebibyte, 1));
+      const added = cluster.change({ add: [await cluster.addReplica()] });
+      const saysSo = async () => (await leader.status()).problems.join().includes("no room to create");
+      const said = eventually("the leader reports that it has no room", saysSo);
+      await Promise.all([added, said.then(() => rmSync(other))]);
+      expect(await saysSo()).toBe(false);
+      await leader.kill();
     } finally {
       await disk.remove();
     }

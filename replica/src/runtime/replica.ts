@@ -52,6 +52,7 @@ import type {
 import { replicaStatus } from "./replica-status.ts";
 import { ScanTurns } from "./scan-turns.ts";
 import { isSmallRead } from "./small-read.ts";
+import { NO_ROOM_TO_MAKE_SNAPSHOT } from "./snapshot-sender.ts";
 import { LEAKING_STORE } from "./store-renewal.ts";
 import { writeUnrefused } from "./write-unrefused.ts";
 
@@ -171,6 +172,7 @@ export class Replica implements ReplicaApi, StateReads {
       other,
       leaks,
       ...disk,
+      this.#lifecycle.member?.snapshots.sender.lacksRoom ? NO_ROOM_TO_MAKE_SNAPSHOT : undefined,
       this.#stalledDisk() ?? this.#stalledCommit(),
     ].filter((problem) => problem !== undefined);
     return [...this.#notServing("all"), ...further, ...(this.#parts.hostProblems?.() ?? [])];

@@ -3,7 +3,12 @@ import { createLogger } from "../log.ts";
 import { runtimeCounted } from "../metrics/definitions.ts";
 import { createInstruments } from "../metrics/instruments.ts";
 import type { InstallSnapshot, SnapshotMetadata } from "../raft/types.ts";
-import type { DurableLog, SnapshotDescription, SnapshotSource } from "../storage/types.ts";
+import {
+  type DurableLog,
+  type SnapshotDescription,
+  type SnapshotSource,
+  StorageError,
+} from "../storage/types.ts";
 import type { Clock } from "./clock.ts";
 import { limits } from "./limits.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
@@ -24,6 +29,7 @@ const offerTo = (to: bigint, index: bigint): InstallSnapshot => ({
 
 let nowMs: number;
 let finishCopy: (index: bigint) => void;
+let failCopy: (error: StorageError) => void;
 let acknowledged: bigint;
 let durableApplied: bigint;
 let isActive: boolean;
@@ -43,8 +49,9 @@ beforeEach(() => {
   let offered: SnapshotMetadata | undefined;
   const source: Partial<SnapshotSource> = {
     create: () =>
-      new Promise((resolve) => {
+      new Promise((resolve, reject) => {
         copies += 1;
+        failCopy = reject;
         finishCopy = (index) => {
           current = { snapshotId: "s", snapshot: at(index), sizeBytes: 1, checksum: Buffer.of() };
           resolve(current);
@@ -239,4 +246,26 @@ test("a copy that the source has discarded is replaced by a new one", async () =
   current = undefined;
   expect(sender.logForCore().snapshot()).toBeUndefined();
   expect(copies).toBe(2);
+});
+
+async function refused(code: StorageError["code"]): Promise<void> {
+  sender.logForCore().snapshot();
+  failCopy(new StorageError(code, "refused"));
+  await new Promise((resolve) => setImmediate(resolve));
+  nowMs += limits.snapshotRetryMs;
+}
+
+test("lacksRoom is true from a copy that found no room until a copy succeeds", async () => {
+  await refused("badSnapshot");
+  expect(sender.lacksRoom).toBe(false);
+  await refused("noSpace");
+  expect(sender.lacksRoom).toBe(true);
+  await made();
+  expect(sender.lacksRoom).toBe(false);
+});
+
+test("lacksRoom ends when no member asks for a snapshot any more", async () => {
+  await refused("noSpace");
+  nowMs += limits.snapshotStalledMs;
+  expect(sender.lacksRoom).toBe(false);
 });

@@ -24,6 +24,10 @@ interface SnapshotSenderParts extends CatchUpParts {
   readonly failed: (error: unknown) => void;
 }
 
+/** Part of the replica's status while {@link SnapshotSender.lacksRoom} is true. */
+export const NO_ROOM_TO_MAKE_SNAPSHOT =
+  "the disk has no room to create the snapshot that another member needs: remove other files, enlarge the disk, or make a member with more room the leader";
+
 interface Offer {
   readonly sinceMs: number;
   /** The last time when any follower fetched a part. */
@@ -45,6 +49,8 @@ export class SnapshotSender {
   /** The lowest index that the copy in progress may have. */
   #makingFrom: bigint | undefined;
   #retryAtMs = 0;
+  /** Attempts repeat while a member needs a snapshot. Each one that finds no room extends this time. */
+  #lacksRoomUntilMs = 0;
   /** Until this time, a copy that was not offered yet is kept usable. */
   #freshUntilMs = 0;
   /** Followers with an offered snapshot. */
@@ -61,6 +67,11 @@ export class SnapshotSender {
   constructor(parts: SnapshotSenderParts) {
     this.#parts = parts;
     this.#catchUps = new CatchUps(parts);
+  }
+
+  /** Whether a member waits for a snapshot for which this disk has no room. */
+  get lacksRoom(): boolean {
+    return this.#parts.clock.nowMs() < this.#lacksRoomUntilMs;
   }
 
   /** The log for the core. If the core reads a snapshot that does not exist, one is created. */
@@ -90,6 +101,7 @@ export class SnapshotSender {
     source.create().then(
       (description) => {
         this.#makingFrom = undefined;
+        this.#lacksRoomUntilMs = 0;
         this.#freshUntilMs = clock.nowMs() + limits.snapshotStalledMs;
         log.offerSnapshot(description.snapshot);
         const { snapshot, sizeBytes: bytes } = description;
@@ -101,6 +113,7 @@ export class SnapshotSender {
         this.#makingFrom = undefined;
         if (!(error instanceof StorageError)) return failed(error);
         this.#retryAtMs = clock.nowMs() + limits.snapshotRetryMs;
+        if (error.code === "noSpace") this.#lacksRoomUntilMs = clock.nowMs() + limits.snapshotStalledMs;
         logger.record("snapshot.refused", { reason: error.code, message: error.message });
       },
     );
