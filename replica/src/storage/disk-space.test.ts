@@ -148,6 +148,13 @@ describe("the state of the disk", () => {
     expect(await disk.check()).toMatchObject({ state: "low", deletesHelp: true });
   });
 
+  it("reports that deletes can't help if the store has enough free pages already", async () => {
+    freeBytes = 0;
+    usedBytes = 9 * mebibyte;
+    storeFreeBytes = 180 * mebibyte;
+    expect(await watch().check()).toMatchObject({ state: "full", deletesHelp: false });
+  });
+
   it("reports the disk rather than the quota if both are exceeded", async () => {
     const disk = watch();
     freeBytes = mebibyte;

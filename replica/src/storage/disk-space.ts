@@ -145,7 +145,9 @@ export class DiskSpace {
     }
     const state = byDisk === "ok" ? byQuota : byDisk;
     const reason = state === "ok" ? undefined : byDisk === "ok" ? "quota" : "disk";
-    const deletesHelp = freeBytes + store.fileBytes >= lowBytes + limits.spareBytes;
+    // Deletes free only pages of the store. They don't help if it has enough of them, and the log lacks room.
+    const neededBytes = lowBytes + limits.spareBytes;
+    const deletesHelp = room.storeBytes < neededBytes && freeBytes + store.fileBytes >= neededBytes;
     const growthBytes = Math.max(0, room.storeBytes - freePages(store) - lowBytes);
     const roomBytes = Math.max(0, Math.min(freeBytes, room.storeBytes - lowBytes, quotaBytes - usedBytes));
     this.#report = { state, reason, ...space, usedBytes, hasReserve, growthBytes, deletesHelp, roomBytes };
