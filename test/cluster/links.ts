@@ -99,9 +99,10 @@ export class Links {
     this.#update();
   }
 
-  /** Ends new connections from `from` to `to` at once, like a firewall. `to` can still connect to `from`. */
+  /** Resets the connections between the two, and ends new ones of `from` at once, like a firewall. `to` can connect again. */
   refuse(from: string, to: string): void {
     this.#refused.add(linkName(from, to));
+    for (const flow of this.#flows) if (flow.from === from && flow.to === to) flow.destroy();
   }
 
   /** Delays both directions of all connections that are made from now on. */

@@ -19,7 +19,6 @@ it.skipIf(announced(missingProgram("prometheus")))(
     const [from, to] = cluster.replicas.filter((replica) => replica !== leader);
 
     cluster.links!.refuse(from!.name, to!.name);
-    cluster.links!.reset();
     await eventually("the alert fires", async () => (await firing()).length > 0, patience);
     expect(await firing()).toMatchObject([{ labels: { replica: from!.name, peer_name: to!.name } }]);
 

@@ -25,7 +25,6 @@ it("a member that hears its leader but can't connect to it is not ready, and its
 
   // The link stays one-way if another member is elected.
   for (const other of cluster.replicas) links.refuse(follower.name, other.name);
-  links.reset();
   await eventually("the member names the missing connection", async () =>
     (await read("/readyz")).includes("has no connection to the peer port of the leader"),
   );
@@ -48,7 +47,6 @@ it("health --members names a follower that can't connect to the other follower, 
     const [from, to] = cluster.replicas.filter((replica) => replica !== leader);
     links.heal();
     links.refuse(from!.name, to!.name);
-    links.reset();
     const { code, stdout } = await health();
     return code === 6 && stdout.includes(`has no connection to member ${to!.name},`);
   });
@@ -65,9 +63,7 @@ it("the leader is not removed while the followers can't reach each other, and mo
   const [from, to] = cluster.replicas.filter((replica) => replica !== leader);
   const missing = `${from!.name} has no connection to ${to!.name}`;
   links.refuse(from!.name, to!.name);
-  links.reset();
 
-  // The reset of the connections can cause an election, so the leader is moved back.
   await eventually("move-leader warns of the missing connection", async () => {
     const { code, stderr } = await rstore(endpoints, "move-leader", leader.name);
     return code === 0 && stderr.includes(missing);
@@ -76,9 +72,18 @@ it("the leader is not removed while the followers can't reach each other, and mo
     ["remove", leader.name],
     ["set", from!.name, to!.name],
   ]) {
-    const { code, stderr } = await rstore(endpoints, "member", ...change);
-    expect(stderr).toContain(`could elect no leader, because ${missing}`);
-    expect(code).toBe(4);
+    // A busy machine can cause an election, and another leader refuses for another reason.
+    const refusal = await eventually(`member ${change[0]} meets the same leader`, async () => {
+      const { term } = (await leader.status()).header!;
+      const result = await rstore(endpoints, "member", ...change);
+      const { header } = await leader.status();
+      if (result.code === 0 || (header!.term === term && header!.leaderId === header!.memberId))
+        return result;
+      await rstore(endpoints, "move-leader", leader.name);
+      return false;
+    });
+    expect(refusal.stderr).toContain(`could elect no leader, because ${missing}`);
+    expect(refusal.code).toBe(4);
   }
 
   links.heal();
