@@ -1,4 +1,5 @@
 import { availableParallelism, freemem, loadavg, release, totalmem } from "node:os";
+import { withoutCredentials } from "@rstore/proto/words/without-credentials";
 import type { Console } from "./console/console.ts";
 import type { ReplicaEvents } from "./events.ts";
 import { memoryUsage } from "./metrics/memory-usage.ts";
@@ -62,15 +63,9 @@ export function withoutSecrets(settings: object): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(settings).map(([name, value]) => {
       if (secretName.test(name) && value !== "") return [name, "(omitted)"];
-      return [name, typeof value === "string" ? withoutCredentials(value) : value];
+      return [name, typeof value === "string" && value.includes("://") ? withoutCredentials(value) : value];
     }),
   );
-}
-
-function withoutCredentials(text: string): string {
-  if (!text.includes("://")) return text;
-  const url = URL.parse(text);
-  return url === null ? "(omitted)" : `${url.origin}${url.pathname}`;
 }
 
 function asText(_key: string, value: unknown): unknown {

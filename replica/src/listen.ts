@@ -2,7 +2,6 @@ import type { Server } from "node:net";
 import { listen as begin, type ListenAddress, ListenError } from "@rstore/proto/program/listen";
 import { FatalError } from "./errors.ts";
 
-export { acceptAbsoluteTargets } from "@rstore/proto/program/absolute-targets";
 export type { ListenAddress };
 
 /** Opens a port of this replica. Rejects with a FatalError if that fails. */

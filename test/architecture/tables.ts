@@ -24,6 +24,7 @@ const contract = [
 const base = ["replica/src/assert.ts", "replica/src/prefix-end.ts"];
 const boundary = [
   ...base,
+  "proto/src/program/absolute-targets.ts",
   "replica/src/errors.ts",
   "replica/src/events.ts",
   "replica/src/guard-requests.ts",
@@ -61,6 +62,7 @@ export const folders: readonly Folder[] = [
   { name: "proto/src/words/shortened.ts", imports: [], pure: true },
   { name: "proto/src/http2", imports: ["proto/src/words/limits.ts"] },
   { name: "proto/src/program", imports: ["proto/src/words/shortened.ts"] },
+  { name: "proto/src/program/absolute-targets.ts", imports: [] },
   { name: "proto/src/certificates", imports: [] },
   // The encoding of changes in backups. Replicas write it, the command line reads it.
   { name: "proto/src/backup", imports: [] },
@@ -280,7 +282,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/assemble-replica.ts", imports: wired },
   { name: "replica/src/serve-console.ts", imports: wired },
   { name: "replica/src/client-url-check.ts", imports: wired },
-  { name: "replica/src/diagnose.ts", imports: ["replica/src/metrics"], types: wired },
+  { name: "replica/src/diagnose.ts", imports: ["proto/src/words", "replica/src/metrics"], types: wired },
   {
     name: "replica/src/server.ts",
     imports: [
@@ -324,6 +326,7 @@ export const folders: readonly Folder[] = [
       "proto/src/backup/recovery-plan.ts",
       "proto/src/http2",
       "proto/src/program",
+      "proto/src/program/absolute-targets.ts",
       ...contract,
     ],
   },
@@ -423,6 +426,7 @@ export const folders: readonly Folder[] = [
       "operator/src/status",
       "operator/src/version.ts",
       "proto/src/program",
+      "proto/src/program/absolute-targets.ts",
       "proto/src/words/shortened.ts",
     ],
     types: ["operator/src/settings.ts"],

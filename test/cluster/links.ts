@@ -99,7 +99,7 @@ export class Links {
     this.#update();
   }
 
-  /** Resets the connections between the two, and ends new ones of `from` at once, like a firewall. `to` can connect again. */
+  /** Resets the open connections between two replicas. From then on, only `to` can connect to `from`, as through a firewall. */
   refuse(from: string, to: string): void {
     this.#refused.add(linkName(from, to));
     for (const flow of this.#flows) if (flow.from === from && flow.to === to) flow.destroy();

@@ -1,8 +1,8 @@
 import type { Server } from "node:http";
 
 /**
- * Makes an HTTP/1.1 server take `GET http://host/path` for `GET /path` (RFC 9112 §3.2.2). A client sends this form to
- * a proxy, and HAProxy forwards it unchanged.
+ * Rewrites the target `http://host/path` of an HTTP/1.1 request to `/path` (RFC 9112 §3.2.2). Clients send the whole URL
+ * to a proxy, and HAProxy forwards it unchanged.
  */
 export function acceptAbsoluteTargets(server: Server): void {
   server.prependListener("request", (request) => {

@@ -8,6 +8,7 @@ import { createServer as createHttp2Server, type Http2Server } from "node:http2"
 import { createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { Health } from "@rstore/proto/grpc/health/v1/health";
+import { acceptAbsoluteTargets } from "@rstore/proto/program/absolute-targets";
 import { AccessService } from "@rstore/proto/rstore/v1/access";
 import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
@@ -16,7 +17,7 @@ import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { WatchService } from "@rstore/proto/rstore/v1/watch";
 import { REQUEST_HEADERS_MAX_BYTES } from "@rstore/proto/words/limits";
 import { guardRequests } from "../guard-requests.ts";
-import { acceptAbsoluteTargets, type ListenAddress, listen } from "../listen.ts";
+import { type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
 import type { Metrics } from "../metrics.ts";
 import { type Logins, type ReplicaApi, ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";

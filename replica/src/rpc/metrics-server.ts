@@ -1,6 +1,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
-import { acceptAbsoluteTargets, type ListenAddress, listen } from "../listen.ts";
+import { acceptAbsoluteTargets } from "@rstore/proto/program/absolute-targets";
+import { type ListenAddress, listen } from "../listen.ts";
 import type { Logger } from "../log.ts";
 import type { Metrics } from "../metrics.ts";
 import { reused } from "../reused.ts";

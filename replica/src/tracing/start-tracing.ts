@@ -1,3 +1,4 @@
+import { withoutCredentials } from "@rstore/proto/words/without-credentials";
 import type { Logger } from "../log.ts";
 import type { Tracing } from "./types.ts";
 
@@ -22,9 +23,4 @@ export async function startTracing(options: TracingOptions): Promise<Tracing | u
     sampleRatio: traceSampleRatio,
   });
   return new OpenTelemetryTracing(options);
-}
-
-function withoutCredentials(endpoint: string): string {
-  const url = new URL(endpoint);
-  return `${url.origin}${url.pathname}`;
 }
