@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
 import { TxnRequestSchema } from "@rstore/proto/etcd/rpc";
 import { expect, it } from "vitest";
 import { unknownKey } from "../guard/tokens.ts";
@@ -6,7 +7,7 @@ import { Metrics } from "../metrics.ts";
 import { loginTooNew } from "../runtime/access-errors.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import { Answers } from "./answers.ts";
-import { failWrite } from "./errors.ts";
+import { etcdErrorFrom, failWrite } from "./errors.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { KvCalls } from "./kv-calls.ts";
 
@@ -33,5 +34,23 @@ it.each(["member-removed", "not-initialized", "not-ready"] as const)(
     } as unknown as EtcdParts;
     const txn = new KvCalls(parts, new Answers(1024)).txn(create(TxnRequestSchema), { deadlineMs: 0 });
     await expect(txn).rejects.toThrow("there is no connection available");
+  },
+);
+
+it.each([
+  ["member-removed", Code.Unavailable],
+  ["not-initialized", Code.Unavailable],
+  ["not-ready", Code.Unavailable],
+  ["invalid-argument", Code.InvalidArgument],
+  ["limit-exceeded", Code.ResourceExhausted],
+  ["internal", Code.Internal],
+  ["unsupported-version", Code.FailedPrecondition],
+  ["access-refused", Code.FailedPrecondition],
+  ["unimplemented", Code.Unimplemented],
+] as const)(
+  "%s, which etcd lacks, is Unavailable only if another member may serve the call",
+  (reason, code) => {
+    const error = etcdErrorFrom(new ReplicaError(reason, "why", { outcome: "not-applied" }));
+    expect(error).toMatchObject({ code, rawMessage: "rstore: why" });
   },
 );

@@ -1,4 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
+import { codeFromReason } from "../rpc/errors.ts";
 import { noRetry } from "../rpc/trailers-only.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 
@@ -70,7 +71,8 @@ export function etcdError(name: EtcdErrorName, cause?: unknown): ConnectError {
 export function etcdErrorFrom(error: ReplicaError): ConnectError {
   const name = nameOf(error);
   if (name !== undefined) return etcdError(name, error);
-  const code = error.reason === "invalid-argument" ? Code.InvalidArgument : codeOfRest(error);
+  // etcd clients change to another member only after Unavailable.
+  const code = error.reason === "member-removed" ? Code.Unavailable : codeFromReason(error.reason);
   return new ConnectError(`rstore: ${error.message}`, code, retryMetadataOf(error), undefined, error);
 }
 
@@ -177,17 +179,3 @@ const accessErrors: Readonly<Record<string, EtcdErrorName>> = {
   "role-not-granted": "roleNotGranted",
   "permission-not-granted": "permissionNotGranted",
 };
-
-/** etcd clients change to another member only after Unavailable. */
-function codeOfRest({ reason }: ReplicaError): Code {
-  switch (reason) {
-    case "limit-exceeded":
-      return Code.ResourceExhausted;
-    case "internal":
-      return Code.Internal;
-    case "unsupported-version":
-      return Code.FailedPrecondition;
-    default:
-      return Code.Unavailable;
-  }
-}
