@@ -1,6 +1,7 @@
 import { textFrom } from "./bytes.ts";
 import { countField, flagField, invalidField, nameOf, taskField } from "./call-fields.ts";
 import { timeoutField } from "./call-options.ts";
+import { maskedAddress } from "./masked-address.ts";
 import { normalUrl } from "./normal-url.ts";
 import type { ClientTracing } from "./tracing/types.ts";
 import type { Auth, TlsOptions } from "./types.ts";
@@ -97,8 +98,8 @@ export function endpointUrls(endpoints: unknown): string[] {
 
 export function urlField(value: unknown, field: string): string {
   const url = typeof value === "string" ? normalUrl(value) : "";
-  if (url === "") throw invalidField(field, `has "${value}", which is not an http or https URL`);
-  return url;
+  if (url !== "") return url;
+  throw invalidField(field, `has "${maskedAddress(String(value))}", which is not an http or https URL`);
 }
 
 const pemBegin = /^\uFEFF?-----BEGIN [A-Z0-9 ]+-----\s*$/m;

@@ -3,9 +3,7 @@ import { MemberKind as WireMemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
-import { RstoreError } from "./errors.ts";
-import { normalUrl } from "./normal-url.ts";
-import { callablePeerUrl, peerPortError, requiresTls } from "./peer-url.ts";
+import { callablePeerUrl, normalPeerUrl, peerPortError, requiresTls } from "./peer-url.ts";
 import type { CallOptions, TlsOptions } from "./types.ts";
 import { callUnary, type UnaryOptions } from "./unary.ts";
 
@@ -46,8 +44,7 @@ export class MembershipClient {
   readonly #timeoutMs: number;
 
   constructor(peerUrl: string, { timeoutMs, tls, connectTimeoutMs }: PeerCallOptions = {}) {
-    this.peerUrl = normalUrl(peerUrl);
-    if (this.peerUrl === "") throw new RstoreError("invalid-argument", `${peerUrl} is not a peer URL`);
+    this.peerUrl = normalPeerUrl(peerUrl);
     this.#endpoints = new Endpoints(
       [this.peerUrl],
       connectWith({ ...(tls && { tls }), ...(connectTimeoutMs && { connectTimeoutMs }) }),

@@ -1,8 +1,15 @@
 import { probeTls } from "@rstore/proto/http2/probe-tls";
 import { isConnectionError, peerPortSubject, RstoreError } from "./errors.ts";
 import { timerMaxMs } from "./long-timer.ts";
+import { maskedAddress } from "./masked-address.ts";
 import { normalUrl } from "./normal-url.ts";
 import type { TlsOptions } from "./types.ts";
+
+export function normalPeerUrl(text: string): string {
+  const url = normalUrl(text);
+  if (url === "") throw new RstoreError("invalid-argument", `${maskedAddress(text)} is not a peer URL`);
+  return url;
+}
 
 /**
  * The URL at which to call the peer port of a replica. Members advertise http URLs there also with TLS, so a caller with
@@ -13,8 +20,7 @@ export async function callablePeerUrl(
   tls: TlsOptions | undefined,
   timeoutMs: number,
 ): Promise<string> {
-  const url = normalUrl(peerUrl);
-  if (url === "") throw new RstoreError("invalid-argument", `${peerUrl} is not a peer URL`);
+  const url = normalPeerUrl(peerUrl);
   if (tls === undefined || url.startsWith("https:")) return url;
   // Node.js accepts any Uint8Array, but its types allow only Buffers.
   const options = tls as Parameters<typeof probeTls>[1];

@@ -7,6 +7,7 @@ import { decodeText } from "@rstore/proto/program/text-file";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import type { Command } from "commander";
 import type { Client } from "../client.ts";
+import { maskedAddress } from "../masked-address.ts";
 import { memberUrl, normalUrl } from "../normal-url.ts";
 import type { Auth, TlsOptions } from "../types.ts";
 import { clearProgressBar } from "./copy/progress-bar.ts";
@@ -72,7 +73,7 @@ export class CommandContext {
       .map((text) => {
         const url = normalUrl(text);
         if (url === "") {
-          const message = `--endpoints: "${text}" is not an http URL, such as http://a.example:4001 or http://[::1]:4001`;
+          const message = `--endpoints: "${maskedAddress(text)}" is not an http URL, such as http://a.example:4001 or http://[::1]:4001`;
           throw new CliError(exitCodes.usage, message);
         }
         return url;

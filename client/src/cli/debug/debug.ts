@@ -1,5 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { maskedAddress } from "../../masked-address.ts";
+import { normalUrl } from "../../normal-url.ts";
 import { version } from "../../version.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
@@ -31,7 +33,8 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
   const madeAt = new Date();
   const collected = await collect({
     endpoints,
-    peers,
+    // The archive names each peer, and must not contain a password.
+    peers: peers.map((peer) => normalUrl(peer) || maskedAddress(peer)),
     timeoutMs: options.timeout,
     identity: await context.identity(),
     peerTls: context.peerTls,

@@ -12,6 +12,7 @@ import {
   type WatchResponse,
 } from "@rstore/proto/etcd/rpc";
 import { connectionFailure } from "@rstore/proto/words/connection-failure";
+import { maskedAddress } from "../../masked-address.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { EtcdSession } from "./etcd-session.ts";
@@ -383,13 +384,13 @@ function urlsFrom(endpoints: string, scheme: string): string[] {
     .filter((text) => text !== "")
     .map((text) => {
       if (/^(unixs?:(?!\d+$)|\.{0,2}\/(?!\/))/.test(text)) {
-        const message = `--from-etcd: "${text}" is a Unix socket or a path: give a TCP address of the etcd, such as 127.0.0.1:2379`;
+        const message = `--from-etcd: "${maskedAddress(text)}" is a Unix socket or a path: give a TCP address of the etcd, such as 127.0.0.1:2379`;
         throw new CliError(exitCodes.usage, message);
       }
       const url = (text.includes("://") ? text : `${scheme}://${text}`).replace(/\/$/, "");
       const whole = /:\d+$/.test(url) ? url : `${url}:${etcdPort}`;
       if (!/^https?:/i.test(whole) || !URL.canParse(whole)) {
-        const message = `--from-etcd: "${text}" is not an address of an etcd, such as 127.0.0.1:2379 or https://etcd.example:2379`;
+        const message = `--from-etcd: "${maskedAddress(text)}" is not an address of an etcd, such as 127.0.0.1:2379 or https://etcd.example:2379`;
         throw new CliError(exitCodes.usage, message);
       }
       // Connect compares the address of a session with the origin of each request.

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
+import { maskedAddress } from "../../../masked-address.ts";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { checkAnswers } from "./s3-answers.ts";
@@ -75,7 +76,7 @@ function configFrom(
   const read = (name: string): string | undefined => env[name]?.trim() || undefined;
   const endpoint = read("AWS_ENDPOINT_URL_S3") ?? read("AWS_ENDPOINT_URL");
   if (endpoint !== undefined && !(/^https?:/i.test(endpoint) && URL.canParse(endpoint))) {
-    const message = `AWS_ENDPOINT_URL_S3: "${endpoint}" is not a URL, such as https://minio.example:9000`;
+    const message = `AWS_ENDPOINT_URL_S3: "${maskedAddress(endpoint)}" is not a URL, such as https://minio.example:9000`;
     throw new CliError(exitCodes.usage, message);
   }
   const region =
