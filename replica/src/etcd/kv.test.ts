@@ -102,6 +102,14 @@ describe("Txn", () => {
     ]);
   });
 
+  it("returns the new revision for a delete, which Kubernetes reports as the version of the deleted object", async () => {
+    const before = await put("a=1");
+    const { responses } = await etcd.kv.txn({
+      success: [{ request: { case: "requestDeleteRange", value: { key: bytes("a") } } }],
+    });
+    expect(responses[0]!.response.value).toMatchObject({ deleted: 1n, header: { revision: before + 1n } });
+  });
+
   it("refuses reads that need too much memory together", async () => {
     const small = await startEtcdHarness({ limits: { inflightMaxBytes: 200_000 } });
     try {
