@@ -200,6 +200,14 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     expect(ttls).toEqual([60n, 0n]);
   });
 
+  it("gives the response to a renewal a header, which Go's client passes on to programs", async () => {
+    const { ID, header } = await etcd.lease.leaseGrant({ TTL: 60n });
+    const renewals = await Array.fromAsync(etcd.lease.leaseKeepAlive(createAsyncIterable([{ ID }])));
+    expect(renewals).toMatchObject([
+      { header: { clusterId: header!.clusterId, memberId: header!.memberId } },
+    ]);
+  });
+
   it("ends and refuses streams of renewals that require a leader at a member that is cut off", async () => {
     const { ID } = await etcd.lease.leaseGrant({ TTL: 60n });
     const done = Promise.withResolvers<void>();

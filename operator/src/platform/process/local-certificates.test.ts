@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -20,6 +20,14 @@ test.each(["ca", "caKey"] as const)(
       expect(isIssuedBy(readFileSync(file, "utf8"), readFileSync(files.ca, "utf8"))).toBe(true);
   },
 );
+
+test("only the owner may read the private keys", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "rstore-certificates-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  await new LocalCertificates(folder).administrator(Date.now());
+  const { caKey, replicaKey, adminKey } = tlsFiles(folder);
+  for (const file of [caKey, replicaKey, adminKey]) expect(statSync(file).mode & 0o777, file).toBe(0o600);
+});
 
 test("an authority of the user is neither replaced nor wiped", async () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-certificates-"));

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, utimesSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,6 +31,15 @@ it("two processes with the same id never write into one file", async () => {
   await second.abort();
   expect(await readAll(target)).toBe("first");
   expect(readdirSync(target.name)).toHaveLength(1);
+});
+
+it("only the owner may read a backup, also while it is written", async () => {
+  const target = targetForTest();
+  const modes = () => readdirSync(target.name).map((name) => statSync(join(target.name, name)).mode & 0o777);
+  const sink = await target.create(entry);
+  expect(modes()).toEqual([0o600]);
+  await sink.commit();
+  expect(modes()).toEqual([0o600]);
 });
 
 /** Lets the flush of every file, or of every folder, fail with this code. */

@@ -107,6 +107,17 @@ it("the pod has the nodes and the priority of the replicas, but not their affini
   expect(spec!.priorityClassName).toBe("high");
 });
 
+it("the pod runs as the user of the replicas, and with their restrictions", () => {
+  const store = storeFrom({ ...resource, spec: { backup } });
+  const { template } = buildPodTemplate(store, "rstore-replica:1");
+  const { spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
+  expect(spec!.securityContext).toEqual({ ...template.spec!.securityContext, runAsNonRoot: true });
+  expect(spec!.containers[0]!.securityContext).toEqual({
+    ...template.spec!.containers[0]!.securityContext,
+    allowPrivilegeEscalation: false,
+  });
+});
+
 it("the pod pulls its image with the secrets and the policy of the replicas", () => {
   const imagePullSecrets = [{ name: "registry" }];
   const store = storeFrom({ ...resource, spec: { backup, imagePullSecrets, imagePullPolicy: "Always" } });
