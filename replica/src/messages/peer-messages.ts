@@ -27,7 +27,11 @@ export const peerMessages = defineMessages({
   "peer.unreachable": {
     level: "warn",
     text: "member {peer} can't be reached at {address}: {reason}",
-    fields: { peer: "the other member", address: "the address that was dialled last", reason: "the reason" },
+    fields: {
+      peer: "the other member",
+      address: "its configured address",
+      reason: "the reason, followed by those for other addresses that the member has stated or called from",
+    },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["peer"] },
     meaning: "Many attempts in a row to connect to a member failed. It is dialled again.",
     action: "None if that member is stopped. Otherwise check its address, DNS, firewalls and certificates.",

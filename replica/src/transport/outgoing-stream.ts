@@ -34,6 +34,8 @@ export interface OutgoingParts {
 
 export interface OutgoingStreamOptions {
   readonly peer: MemberId;
+  /** The configured address of the peer. */
+  readonly peerUrl: string;
   /** The next address to dial. */
   readonly address: () => string;
   /** The hosts for which the peer's certificate may be valid. */
@@ -98,6 +100,8 @@ export class OutgoingStream {
   #failures = 0;
   /** The reasons in the warnings about the present outage. */
   readonly #warnedOf = new Set<string>();
+  /** The last reason for each address that was dialled since a warning was due. */
+  readonly #reasons = new Map<string, string>();
 
   constructor(parts: OutgoingParts, options: OutgoingStreamOptions) {
     const { limits, random } = parts;
@@ -349,13 +353,21 @@ export class OutgoingStream {
    * come back behind a firewall. A peer that answers with a refusal is logged elsewhere.
    */
   #countFailure({ token, address }: Attempt, { refusal, message }: PeerError): void {
-    const { peer, warnsOfOutage } = this.#options;
+    const { peer, peerUrl, warnsOfOutage } = this.#options;
     this.#failures = token === undefined && refusal === undefined ? this.#failures + 1 : 0;
-    if (this.#failures === 0) this.#warnedOf.clear();
-    if (this.#failures % FAILURES_BETWEEN_WARNINGS !== FAILURES_UNTIL_WARNING || !warnsOfOutage()) return;
-    if (this.#warnedOf.has(message) || this.#warnedOf.size >= WARNINGS_PER_OUTAGE_MAX) return;
-    this.#warnedOf.add(message);
-    this.#parts.log?.record("peer.unreachable", { peer: formatId(peer), address, reason: message });
+    if (this.#failures === 0) {
+      this.#warnedOf.clear();
+      this.#reasons.clear();
+      return;
+    }
+    this.#reasons.set(address, message);
+    if (this.#failures % FAILURES_BETWEEN_WARNINGS !== FAILURES_UNTIL_WARNING) return;
+    const reason = describeOutage(this.#reasons.get(peerUrl) ?? message, this.#reasons);
+    this.#reasons.clear();
+    if (!warnsOfOutage() || this.#warnedOf.has(reason) || this.#warnedOf.size >= WARNINGS_PER_OUTAGE_MAX)
+      return;
+    this.#warnedOf.add(reason);
+    this.#parts.log?.record("peer.unreachable", { peer: formatId(peer), address: peerUrl, reason });
   }
 
   /** A peer that shuts down ends its streams first and still answers calls for a while. */
@@ -377,4 +389,10 @@ export class OutgoingStream {
       this.#begin();
     });
   }
+}
+
+/** Adds the addresses that failed for another reason. They are sorted, so that the same outage gives the same text. */
+function describeOutage(reason: string, byAddress: ReadonlyMap<string, string>): string {
+  const others = [...byAddress].filter(([, other]) => other !== reason);
+  return [reason, ...others.map(([address, other]) => `at ${address}: ${other}`).sort()].join("; ");
 }

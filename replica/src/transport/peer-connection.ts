@@ -42,6 +42,7 @@ export class PeerConnection {
     this.#dialled = dialled;
     this.#bulk = new OutgoingStream(parts, {
       peer,
+      peerUrl: address.peerUrl,
       kind: "bulk",
       address: () => this.currentUrl,
       hosts: () => this.hosts,
@@ -54,6 +55,7 @@ export class PeerConnection {
     });
     this.#control = new OutgoingStream(parts, {
       peer,
+      peerUrl: address.peerUrl,
       kind: "control",
       address: () => addresses.next(),
       hosts: () => this.hosts,

@@ -230,6 +230,26 @@ describe("members that require TLS", () => {
     });
   });
 
+  test("warn with the configured address of a member, although they also dial the one that it called from", async () => {
+    const limits = { backoffMinMs: 1, backoffMaxMs: 2 };
+    const [one, five] = [await network.member(1n, { log, limits }), await network.member(5n)];
+    const unknown = Object.assign(new Error("getaddrinfo ENOTFOUND"), { code: "ENOTFOUND" });
+    const fail = (_host: string, _options: unknown, done: () => void) => process.nextTick(done, unknown);
+    const lookup = vi.spyOn(dns, "lookup").mockImplementation(fail as never);
+    onTestFinished(() => lookup.mockRestore());
+    // As behind a NAT, the member does not listen at the address that its hello comes from.
+    const peerUrl = "http://five.peers.example:1";
+    five.handler.peerUrl = peerUrl;
+    await connect(five, one);
+    one.transport.setPeers([{ memberId: 5n, peerUrl }]);
+    const warnings = () => lines.filter(({ msgId }) => msgId === "peer.unreachable");
+    await until("the warning", () => warnings().length > 0);
+    expect(warnings()[0]).toMatchObject({
+      address: peerUrl,
+      reason: expect.stringMatching(/^getaddrinfo ENOTFOUND; at http:\/\/127\.0\.0\.1:1: .*ECONNREFUSED/),
+    });
+  });
+
   test("don't warn about a removed member that they can't reach", async () => {
     const one = await member(1n, { mode: "required" });
     // Not member 2: the shared log would drop a second warning about it.
