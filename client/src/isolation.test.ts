@@ -102,6 +102,18 @@ describe("an invalid call among simultaneous ones", () => {
     expect(fake.batches.flatMap(({ operations }) => operations)).toHaveLength(3);
   });
 
+  test("the error for a misspelled option of a write suggests only its options", async () => {
+    const client = clientOf([await replica()]);
+    const put = await failure(client.put("a", "1", any({ ttl: 5 })));
+    expect(put.message).toContain(
+      "use timeoutMs, requestId, signal, lease, previous or expectedModRevision;",
+    );
+    const deleted = await failure(client.delete("a", any({ recursive: true })));
+    expect(deleted.message).toContain(
+      "use timeoutMs, requestId, signal, rangeEnd, toEnd, prefix, previous or",
+    );
+  });
+
   test("names that are not known are ignored beside a condition, and options of reads always, as before", async () => {
     const client = clientOf([await replica()]);
     const options = { expectedModRevision: 0n, retries: 3 };

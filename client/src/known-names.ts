@@ -4,7 +4,6 @@ import type { CacheOptions } from "./recipes/cache.ts";
 import type { ElectionOptions } from "./recipes/election.ts";
 import type { LockOptions, TurnOptions } from "./recipes/line.ts";
 import type {
-  BatchOperation,
   CallOptions,
   Compare,
   DeleteOptions,
@@ -31,22 +30,16 @@ const target: Names<KeyTarget> = { key: true, rangeEnd: true, toEnd: true, prefi
 const lock: Names<LockOptions> = { ttlMs: true, waitMs: true, signal: true };
 const selection = { key: true, rangeEnd: true, prefix: true } as const;
 
-/** The options of writes contain the operation's own fields if they come from a batch. */
-const writes: {
-  readonly put: Names<PutOptions & Extract<BatchOperation, { readonly type: "put" }>>;
-  readonly delete: Names<DeleteOptions & Extract<BatchOperation, { readonly type: "delete" }>>;
-} = {
-  put: {
-    ...call,
-    type: true,
-    key: true,
-    value: true,
-    lease: true,
-    previous: true,
-    expectedModRevision: true,
-  },
-  delete: { ...call, ...target, type: true, previous: true, expectedModRevision: true },
+const writes: { readonly put: Names<PutOptions>; readonly delete: Names<DeleteOptions> } = {
+  put: { ...call, lease: true, previous: true, expectedModRevision: true },
+  delete: { ...call, rangeEnd: true, toEnd: true, prefix: true, previous: true, expectedModRevision: true },
 };
+
+/** Ignored, because programs share options between reads and writes. */
+const ofReads = ["consistency", "minRevision"];
+
+/** The options of writes contain the operation's own fields if they come from a batch. */
+const ignoredInWrites = { put: [...ofReads, "type", "key", "value"], delete: [...ofReads, "type", "key"] };
 
 const others = {
   "the options of range": {
@@ -128,7 +121,8 @@ export function checkOperationNames(operation: object, type: TxnOperation["type"
 
 /** Ignores unknown names beside a condition, because programs may rely on that. */
 export function checkWriteNames(options: PutOptions | DeleteOptions, method: keyof typeof writes): void {
-  if (options?.expectedModRevision === undefined) check(options, writes[method], `the options of ${method}`);
+  if (options?.expectedModRevision !== undefined) return;
+  check(options, writes[method], `the options of ${method}`, ignoredInWrites[method]);
 }
 
 /** Without keys, a range is the whole store. Beside them, unknown names are ignored, because programs may rely on that. */
@@ -137,16 +131,13 @@ export function checkRangeNames(options: RangePagesOptions): void {
   if ((key ?? prefix ?? rangeEnd) === undefined) checkNames(options, "the options of range");
 }
 
-/** Ignored, because programs share options between reads and writes. */
-const ofReads = ["consistency", "minRevision"];
-
-function check(given: object, known: Readonly<Record<string, true>>, what: string): void {
+function check(given: object, known: Readonly<Record<string, true>>, what: string, ignored = ofReads): void {
   const isList = Array.isArray(given) && given.length > 0;
   if (typeof given !== "object" || given === null || isList) {
     throw invalidField(what, `must be an object with ${namesOf(known)}, not ${nameOf(given)}`);
   }
   for (const name in given) {
-    if (known[name] === true || ofReads.includes(name)) continue;
+    if (known[name] === true || ignored.includes(name)) continue;
     if ((given as Record<string, unknown>)[name] === undefined) continue;
     throw invalidField(name, `is not known in ${what}: use ${namesOf(known)}`);
   }
