@@ -97,6 +97,12 @@ test("URLs are compared by their origin", () => {
   expect(normalUrl("")).toBe("");
 });
 
+test("the first folder of a path is not taken for a host", () => {
+  const paths = ["/api", " /var/run/rstore.sock", "./api", "../api"];
+  expect(paths.map(normalUrl)).toEqual(["", "", "", ""]);
+  expect(normalUrl("//host:4001")).toBe("http://host:4001");
+});
+
 test("a stray character before the scheme does not turn the scheme into a host", () => {
   expect(normalUrl('"http://host:4001"')).toBe("");
   expect(normalUrl("ENDPOINT=http://host:4001")).toBe("");

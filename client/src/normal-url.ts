@@ -1,5 +1,7 @@
 /** The origin of a URL. A missing scheme becomes `http://`. Returns an empty string if the URL is invalid. */
 export function normalUrl(text: string): string {
+  // `new URL` skips slashes after the scheme, so the path "/api" would lead to the host "api".
+  if (/^\s*\.{0,2}\/(?!\/)/.test(text)) return "";
   const withScheme = text.includes("://") ? text : `http://${text.trim()}`;
   // Older browsers have no `URL.canParse`.
   try {
