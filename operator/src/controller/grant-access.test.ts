@@ -153,6 +153,13 @@ it("settles with access control off at a cluster version without users, and adds
   expect(changes).toContain("addUser");
 });
 
+it("publishes the authority while access control is off, so that pods can mount tokens before it is on", async () => {
+  const of = { ...store, spec: { ...store.spec, access: { ...store.spec.access!, enabled: false } } };
+  expect(await grant(0, { of })).toEqual([]);
+  expect(client.objects.has("ConfigMap web/rstore-ca.demo.shop")).toBe(true);
+  expect(changes).not.toContain("enable");
+});
+
 it("checks again after a minute", async () => {
   await grant(0);
   const { length } = changes;
