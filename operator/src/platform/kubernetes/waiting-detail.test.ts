@@ -151,6 +151,11 @@ describe("the message for a process that does not run", () => {
       "reading\nrstore: choose one with --cluster\n  9a95, last at noon\n  8a9e, last at night\n",
       ": rstore: choose one with --cluster; 9a95, last at noon; 8a9e, last at night. On Kubernetes, set spec.restoreFrom.cluster",
     ],
+    [
+      "a backup that the pod may not read",
+      "rstore: permission denied; let this user read it, or restore as root\n",
+      ": rstore: permission denied; let this user read it, or restore as root. On Kubernetes, restores don't run as root: give the files to the pod's user, by default with chown 65532",
+    ],
   ])("has the exit code and the last words, for a log of %s", (_what, log, said) => {
     const terminated = { exitCode: 64, ...(log === undefined ? {} : { message: log }) };
     expect(detailOf({ state: backOff, lastState: { terminated } })).toBe(`it ended with exit code 64${said}`);

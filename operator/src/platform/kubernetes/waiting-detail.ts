@@ -176,6 +176,8 @@ function optionAdvice(said: string, container: string | undefined): string {
   if (said.includes("choose one with --cluster")) return ". On Kubernetes, set spec.restoreFrom.cluster";
   if (/leave this folder out/i.test(said))
     return ". On Kubernetes, if status.recovery lists another disk: copy this volume, delete its claim and pod, and confirm the next plan";
+  if (said.includes("or restore as root"))
+    return ". On Kubernetes, restores don't run as root: give the files to the pod's user, by default with chown 65532";
   if (!said.includes("with --encryption-key-file")) return "";
   const field = container === backupName ? "spec.backup" : "spec.restoreFrom";
   return `. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that ${field}.secretName names`;
