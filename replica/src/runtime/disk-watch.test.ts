@@ -45,3 +45,28 @@ test("a full disk names the data that was set aside, until that data is gone", a
   await disk.check();
   expect(disk.problem()).toBe("the disk is almost full: delete keys and compact, or enlarge the disk");
 });
+
+test.each([
+  ["its keys", { totalBytes: 1e9, usedBytes: 9e8, fileBytes: 9e8 }, /full: delete keys and compact/],
+  ["its free pages", { totalBytes: 1e9, usedBytes: 1e8, fileBytes: 9e8 }, /free pages.*replace this member/],
+  ["other files", { totalBytes: 1e9, usedBytes: 1e6, fileBytes: 1e6 }, /other files/],
+  [
+    "other files, more than its free pages",
+    { totalBytes: 1e10, usedBytes: 1e8, fileBytes: 9e8 },
+    /other files/,
+  ],
+])("the advice fits a store whose disk is full with %s", async (_, { totalBytes, ...usage }, advice) => {
+  const directory = temporaryFolder();
+  onTestFinished(() => removeFolder(directory));
+  const space = new DiskSpace({
+    directory,
+    reserveFile: `${directory}/reserve`,
+    reserveMaxBytes: 1e7,
+    quotaBytes: 1e10,
+    usage: () => usage,
+    faults: { statfs: async () => ({ freeBytes: 1e6, totalBytes }) },
+  });
+  const disk = new DiskWatch(space, { isDebug: false, record() {} });
+  await disk.check();
+  expect(disk.problem()).toMatch(advice);
+});

@@ -1,11 +1,17 @@
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
-import type { DiskReport, DiskSpace } from "../storage/disk-space.ts";
+import type { DiskFiller, DiskReport, DiskSpace } from "../storage/disk-space.ts";
 import { withSetAside } from "../storage/set-aside.ts";
 import { ReplicaError } from "./replica-api.ts";
 
 const NO_INODES =
   "the disk has no free inodes (df -i), so the replica ends when its log needs a new file: remove other files";
+
+const ALMOST_FULL: Record<DiskFiller, string> = {
+  keys: `the ${problemPhrases.diskAlmostFull}: delete keys and compact, or enlarge the disk`,
+  "free-pages": `the ${problemPhrases.diskAlmostFull} with free pages of the store, whose file does not shrink: enlarge the disk, or replace this member if the others serve`,
+  "other-files": `the ${problemPhrases.diskAlmostFull} with other files: remove some of them, or enlarge the disk`,
+};
 
 /** Checks the disk periodically and reports which writes are accepted (B11). */
 export class DiskWatch {
@@ -46,15 +52,12 @@ export class DiskWatch {
 
   /** The reason why puts are refused; undefined if they are accepted. */
   problem(): string | undefined {
-    const { state, reason, deletesHelp } = this.report;
+    const { state, reason, filler } = this.report;
     if (state === "ok") return undefined;
     if (reason === "quota") {
       return "the store has reached its quota (--quota-bytes): delete keys and compact, or raise it";
     }
-    const problem = deletesHelp
-      ? `the ${problemPhrases.diskAlmostFull}: delete keys and compact, or enlarge the disk`
-      : `the ${problemPhrases.diskAlmostFull} with other files: remove some of them, or enlarge the disk`;
-    return withSetAside(problem, this.#names);
+    return withSetAside(ALMOST_FULL[filler], this.#names);
   }
 
   /** The error for a put while there is no room. */

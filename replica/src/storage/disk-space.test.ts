@@ -143,16 +143,16 @@ describe("the state of the disk", () => {
     const disk = watch();
     freeBytes = 5 * mebibyte;
     usedBytes = mebibyte;
-    expect(await disk.check()).toMatchObject({ state: "low", deletesHelp: false });
+    expect(await disk.check()).toMatchObject({ state: "low", filler: "other-files" });
     usedBytes = 50 * mebibyte;
-    expect(await disk.check()).toMatchObject({ state: "low", deletesHelp: true });
+    expect(await disk.check()).toMatchObject({ state: "low", filler: "keys" });
   });
 
   it("reports that deletes can't help if the store has enough free pages already", async () => {
     freeBytes = 0;
     usedBytes = 9 * mebibyte;
     storeFreeBytes = 180 * mebibyte;
-    expect(await watch().check()).toMatchObject({ state: "full", deletesHelp: false });
+    expect(await watch().check()).toMatchObject({ state: "full", filler: "other-files" });
   });
 
   it("reports the disk rather than the quota if both are exceeded", async () => {

@@ -20,6 +20,12 @@ const fileGrowthShare = 8;
  */
 export type DiskState = "ok" | "low" | "full";
 
+/**
+ * What must give way when the disk is low. `keys`: deletes and a compaction free enough space for puts. `free-pages`:
+ * the store's file has room, but has left none for the log. `other-files`: files outside of the store.
+ */
+export type DiskFiller = "keys" | "free-pages" | "other-files";
+
 export interface DiskReport extends Space {
   readonly state: DiskState;
   readonly reason: "quota" | "disk" | undefined;
@@ -27,8 +33,7 @@ export interface DiskReport extends Space {
   readonly hasReserve: boolean;
   /** Bytes by which files can grow until the file system is low. At 0, free pages in the store may still suffice for puts. */
   readonly growthBytes: number;
-  /** Whether deletes and a compaction can free enough space for puts. */
-  readonly deletesHelp: boolean;
+  readonly filler: DiskFiller;
   /** Bytes that can be written before puts are refused. */
   readonly roomBytes: number;
 }
@@ -99,10 +104,9 @@ export class DiskSpace {
       usedBytes,
       hasReserve: false,
       growthBytes: Number.POSITIVE_INFINITY,
-      deletesHelp: true,
       roomBytes: 0,
     };
-    this.#report = { state: "ok", reason: undefined, ...none };
+    this.#report = { state: "ok", reason: undefined, filler: "keys", ...none };
   }
 
   get report(): DiskReport {
@@ -145,12 +149,10 @@ export class DiskSpace {
     }
     const state = byDisk === "ok" ? byQuota : byDisk;
     const reason = state === "ok" ? undefined : byDisk === "ok" ? "quota" : "disk";
-    // Deletes free only pages of the store. They don't help if it has enough of them, and the log lacks room.
-    const neededBytes = lowBytes + limits.spareBytes;
-    const deletesHelp = room.storeBytes < neededBytes && freeBytes + store.fileBytes >= neededBytes;
+    const filler = fillerOf(space, store, room, lowBytes + limits.spareBytes);
     const growthBytes = Math.max(0, room.storeBytes - freePages(store) - lowBytes);
     const roomBytes = Math.max(0, Math.min(freeBytes, room.storeBytes - lowBytes, quotaBytes - usedBytes));
-    this.#report = { state, reason, ...space, usedBytes, hasReserve, growthBytes, deletesHelp, roomBytes };
+    this.#report = { state, reason, ...space, usedBytes, hasReserve, growthBytes, filler, roomBytes };
     return this.#report;
   }
 
@@ -206,6 +208,14 @@ interface Room {
 
 function freePages({ fileBytes, usedBytes }: StorageUsage): number {
   return Math.max(0, fileBytes - usedBytes);
+}
+
+/** Deletes free only pages of the store. They don't help if it has enough of them, and the log lacks room. */
+function fillerOf(space: Space, store: StorageUsage, room: Room, neededBytes: number): DiskFiller {
+  const reachableBytes = space.freeBytes + store.fileBytes;
+  if (reachableBytes < neededBytes) return "other-files";
+  if (room.storeBytes < neededBytes) return "keys";
+  return freePages(store) > space.totalBytes - reachableBytes ? "free-pages" : "other-files";
 }
 
 /** The state worsens at once, but improves only with spare room, so that it does not alternate. */
