@@ -42,7 +42,7 @@ export function diskAlerts(timing: Timing): Alert[] {
       expr: `max ${byReplica} (rstore_replica_problem{kind="quota"}) == 1`,
       for: timing.duration("1m"),
       summary: `${aReplica} has used its quota`,
-      description: `${aReplica} has used its quota: puts are refused. Reads, deletes and compaction go on.`,
+      description: `${aReplica} has used its quota: puts are refused while it leads. Reads, deletes and compaction go on.`,
       fires: [{ series: problem("quota", "1x30"), at: "5m", labels: replicaLabels(0) }],
       quiet: [{ series: problem("quota", "1x3 0x27"), at: "5m" }],
     },
@@ -84,8 +84,8 @@ function diskFull(timing: Timing): Alert {
     for: timing.duration("1m"),
     summary: `The disk of ${aReplica} is full`,
     description:
-      `${aReplica} reports {{ $labels.kind }}: puts are refused. When nothing can be appended any more, the replica ` +
-      "ends with code 76.",
+      `${aReplica} reports {{ $labels.kind }}: puts are refused while it leads. When nothing can be appended any more, ` +
+      "the replica ends with code 76.",
     fires: [
       ...["disk-low", "disk-full"].map((kind) => ({
         series: problem(kind, "1x60"),

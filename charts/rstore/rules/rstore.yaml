@@ -243,7 +243,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has used its quota"
-          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has used its quota: puts are refused. Reads, deletes and compaction go on."
+          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has used its quota: puts are refused while it leads. Reads, deletes and compaction go on."
           runbook: docs/runbooks/disks.md#rstorequotaexceeded
       - alert: RstoreDiskNearlyFull
         expr: replica:rstore_storage_disk_used:ratio > 0.85
@@ -261,7 +261,7 @@ groups:
           severity: critical
         annotations:
           summary: The disk of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} is full
-          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} reports {{ $labels.kind }}: puts are refused. When nothing can be appended any more, the replica ends with code 76."
+          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} reports {{ $labels.kind }}: puts are refused while it leads. When nothing can be appended any more, the replica ends with code 76."
           runbook: docs/runbooks/disks.md#rstorediskfull
       - alert: RstoreDiskStalled
         expr: max by (namespace, store, replica) (max_over_time(rstore_storage_log_flush_under_way_seconds[10m])) > 15 or max by (namespace, store, replica) (max_over_time(rstore_storage_log_flush_under_way_seconds[10m])) > 5 and on (namespace, store, replica) max by (namespace, store, replica) (max_over_time(rstore_raft_is_leader[10m])) == 1 or max by (namespace, store, replica) (max_over_time(rstore_storage_log_flush_under_way_seconds[10m])) > 5 and on (namespace, store) count by (namespace, store) (max by (namespace, store, replica) (max_over_time(rstore_storage_log_flush_under_way_seconds[10m])) > 5) > 1
