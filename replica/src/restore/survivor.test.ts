@@ -47,6 +47,15 @@ test("the error for a damaged disk names its folder and advises to leave it out,
   await expect(Survivor.open(path, failed)).rejects.toThrow(/is damaged: [^.]*\. Leave this folder out/);
 });
 
+test("the error for a replica that still runs advises to stop it, and names no other directory", async () => {
+  const path = folderForTest();
+  const { close } = await openLoneMember({ path });
+  await expect(Survivor.open(path, failed).finally(close)).rejects.toMatchObject({
+    reason: "directoryLocked",
+    message: `${path} is in use: stop its replica first`,
+  });
+});
+
 test("the last disk can be read although its state differs from that of a lost leader", async () => {
   const path = folderForTest();
   const { member, close } = await openLoneMember({ path });

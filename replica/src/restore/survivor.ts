@@ -120,6 +120,8 @@ export class Survivor {
 }
 
 function recoveryError(dataDir: string, cause: FatalError): FatalError {
+  if (cause.reason === "directoryLocked")
+    return new FatalError(cause.reason, `${dataDir} is in use: stop its replica first`, { cause });
   const isDamage = cause.reason === "corruptLog" || cause.reason === "corruptStore";
   const text = isDamage ? `${cause.problem}. Leave this folder out. ${LAST_DISK_ADVICE}` : cause.message;
   // A recovery may read several disks, and an error about damage names only a part, such as log/.
