@@ -75,6 +75,7 @@ test.each<[string, (layout: Layout) => void, string]>([
   lose(layout);
   const problem = expect.stringContaining(`${join(folder, named)} was deleted`);
   await vi.waitFor(() => expect(watch.problems()).toEqual([problem]));
+  expect(watch.problems()[0]).toMatch(/if this is the only member.*rstore backup create/);
   expect(watch.isInPlace).toBe(false);
 });
 

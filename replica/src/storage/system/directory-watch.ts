@@ -62,7 +62,7 @@ export class DirectoryWatch {
   problems(): readonly string[] {
     if (this.#lost !== undefined) {
       return [
-        `${this.#lost} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if other members report this, too, run "rstore backup create FOLDER" with a folder on another disk before you stop any of them`,
+        `${this.#lost} ${problemPhrases.directoryLost}, and what the replica writes may be lost when it ends: if this is the only member, or others report this, too, run "rstore backup create FOLDER" with a folder on another disk before you stop any of them`,
       ];
     }
     if (this.#denied === undefined) return [];
