@@ -1,4 +1,4 @@
-import { rmSync, statfsSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client } from "@rstore/client";
 import { announced } from "@rstore/proto/testing/skips";
@@ -110,6 +110,37 @@ it.skipIf(announced(missing))(
       const said = eventually("the leader reports that it has no room", saysSo);
       await Promise.all([added, said.then(() => rmSync(other))]);
       expect(await saysSo()).toBe(false);
+      await leader.kill();
+    } finally {
+      await disk.remove();
+    }
+  },
+);
+
+it.skipIf(announced(missing))(
+  "a snapshot that no member needs any more gives its room to puts",
+  { timeout: 300_000 },
+  async () => {
+    const disk = new FreezableDisk(64 * mebibyte);
+    try {
+      const cluster = await clusterForTest(0);
+      const dataDir = join(disk.folder, "data");
+      const settings = { logRetainedBytes: "1MiB", reserveBytes: "64MiB" };
+      const leader = await cluster.addReplica({ ...settings, logLevel: "debug", dataDir });
+      await cluster.bootstrap(leader);
+      await eventually("the log has moved", async () => leader.log().includes("log.moved"));
+      const client = cluster.client();
+      for (let at = 0; at < 16; at++) await client.put(`key/${at}`, Buffer.alloc(500_000));
+      await eventually("the log is compacted", async () => leader.log().includes("log.compacted"));
+      await cluster.change({ add: [await cluster.addReplica()] });
+      const snapshots = () => readdirSync(join(dataDir, "snapshots"));
+      expect(snapshots()).toHaveLength(1);
+      const { bavail, bsize } = statfsSync(disk.folder);
+      writeFileSync(join(disk.folder, "other"), Buffer.alloc(bavail * bsize - 4 * mebibyte, 1));
+      await eventually("the disk is almost full", async () => leader.log().includes("disk.low"));
+      await eventually("the snapshot is deleted", async () => snapshots().length === 0);
+      await eventually("the disk has room", async () => (await leader.status()).hasRoom);
+      await client.put("one", "more");
       await leader.kill();
     } finally {
       await disk.remove();

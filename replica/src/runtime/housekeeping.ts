@@ -58,7 +58,7 @@ export class Housekeeping {
       return;
     }
     this.#nextMs = nowMs + this.#parts.limits.housekeepingMs;
-    this.#parts.snapshotSender.tick();
+    this.#parts.snapshotSender.tick({ isDiskLow: this.#parts.disk.report.reason === "disk" });
     this.#parts.compactor.tick(nowMs);
     this.#parts.clusterVersion.tick();
     this.#logMove.tick(nowMs);

@@ -58,6 +58,9 @@ beforeEach(() => {
         };
       }),
     current: () => current,
+    discard: async () => {
+      current = undefined;
+    },
   };
   const log: Partial<DurableLog> = {
     snapshot: () => offered,
@@ -105,6 +108,22 @@ test("a new copy is kept usable for a while until it is offered (A15)", async ()
   nowMs = limits.snapshotStalledMs;
   sender.tick();
   expect(sender.pinnedIndexes(0)).toEqual([]);
+});
+
+test("a low disk gives up the copy only when no follower may still fetch or install it (B11)", async () => {
+  const isKept = (isDiskLow: boolean): boolean => {
+    sender.tick({ isDiskLow });
+    return current !== undefined;
+  };
+  await made();
+  expect(isKept(true), "before the offer").toBe(true);
+  sender.offer(offerTo(2n, 105n));
+  expect(isKept(true), "during the transfer").toBe(true);
+  sender.fetched(2n, false);
+  expect(isKept(true), "until the transfer continues").toBe(true);
+  acknowledged = 105n;
+  expect(isKept(false), "on a disk with room").toBe(true);
+  expect(isKept(true)).toBe(false);
 });
 
 test("the log is kept until the follower has installed the snapshot (A15)", async () => {

@@ -194,8 +194,11 @@ export class SnapshotSender {
     sent(peer, ok);
   }
 
-  /** Drops followers without progress, and the copy if nobody needs it. */
-  tick(): void {
+  /**
+   * Drops followers without progress, and the copy if nobody needs it. The copy stays for further followers while the log
+   * continues it, but not on a low disk: that refuses puts, so the log would never move on (B11).
+   */
+  tick({ isDiskLow = false } = {}): void {
     const { clock, limits, source, log, logger, metrics, failed, acknowledged } = this.#parts;
     const nowMs = clock.nowMs();
     for (const [peer, offered] of this.#offered) {
@@ -217,7 +220,8 @@ export class SnapshotSender {
     this.#checkAwaited(nowMs);
     const current = source.current();
     if (current === undefined || this.#makingFrom !== undefined || this.#offered.size > 0) return;
-    if (current.snapshot.index + 1n >= log.firstIndex()) return;
+    const isOutdated = current.snapshot.index + 1n < log.firstIndex();
+    if (!isOutdated && (!isDiskLow || this.#isInUse())) return;
     log.offerSnapshot(undefined);
     source.discard().catch(failed);
   }
@@ -240,12 +244,17 @@ export class SnapshotSender {
 
   /** The indexes after which followers need the log. For `growthMaxBytes` see {@link CatchUps.update}. */
   pinnedIndexes(growthMaxBytes: number): bigint[] {
-    const { clock, source } = this.#parts;
-    const isOffered = [...this.#offered.values()].some(({ isInstalled }) => !isInstalled);
-    const inUse = isOffered || this.#awaited.size > 0 || clock.nowMs() < this.#freshUntilMs;
+    const { source } = this.#parts;
+    const inUse = this.#isInUse();
     const copies = [this.#makingFrom, inUse ? source.current()?.snapshot.index : undefined];
     this.#catchUps.update(growthMaxBytes);
     return [...copies.filter((index) => index !== undefined), ...this.#catchUps.indexes];
+  }
+
+  /** Whether a follower may still fetch or install the current copy. */
+  #isInUse(): boolean {
+    const isOffered = [...this.#offered.values()].some(({ isInstalled }) => !isInstalled);
+    return isOffered || this.#awaited.size > 0 || this.#parts.clock.nowMs() < this.#freshUntilMs;
   }
 }
 
