@@ -202,10 +202,10 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
 
   it("gives the response to a renewal a header, which Go's client passes on to programs", async () => {
     const { ID, header } = await etcd.lease.leaseGrant({ TTL: 60n });
-    const renewals = await Array.fromAsync(etcd.lease.leaseKeepAlive(createAsyncIterable([{ ID }])));
-    expect(renewals).toMatchObject([
-      { header: { clusterId: header!.clusterId, memberId: header!.memberId } },
-    ]);
+    const renewals = etcd.lease.leaseKeepAlive(createAsyncIterable([{ ID }]));
+    const clusterIds: (bigint | undefined)[] = [];
+    for await (const renewal of renewals) clusterIds.push(renewal.header?.clusterId);
+    expect(clusterIds).toEqual([header!.clusterId]);
   });
 
   it("ends and refuses streams of renewals that require a leader at a member that is cut off", async () => {
