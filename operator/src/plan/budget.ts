@@ -3,6 +3,7 @@ import { lossesWithSuccessor } from "./missing-links.ts";
 import type { Budget, Replica } from "./observation.ts";
 import type { Proposal } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
+import { listSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import { recordedVoters, reportedId, survivesRestart, type View } from "./view.ts";
 
@@ -98,7 +99,7 @@ function lacksMark(view: View, slot: number): boolean {
 /** The number can exceed the marked voters, because it also counts voters that have lost their slots. */
 function budgetReason({ minAvailable, voters }: Budget): string {
   if (minAvailable > voters.length) return "no voter may be evicted for now";
-  return `evictions must leave ${minAvailable} of the voters in slots ${voters.join(", ")}`;
+  return `evictions must leave ${minAvailable} of the voters in ${listSlots(voters)}`;
 }
 
 /**

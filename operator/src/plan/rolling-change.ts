@@ -12,7 +12,7 @@ import { describeNoSuccessor, lastingLinks } from "./missing-links.ts";
 import type { PlanInput, Replica, Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
 import { canLose, majority } from "./quorum-guard.ts";
-import { describeSlots } from "./slots.ts";
+import { describeSlots, listSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   hasDeniedDirectory,
@@ -116,9 +116,9 @@ export function planRollingChange(goal: Goal): Outcome {
   const due = wantedSlots(goal).filter((index) => isSlotDue(view, index));
   const isLastDue = due.length === 0 && template.wanted === template.current;
   if (isLastDue && view.input.status.rollingSince === undefined) return {};
+  const rest = due.length === 0 ? "" : `; left: ${listSlots(due)}`;
   const weak = weakSlots(goal);
   if (weak.length > 0 && weak.every((index) => isComingBack(view, view.slot(index)))) {
-    const rest = due.length === 0 ? "" : `; left: slots ${due.join(", ")}`;
     const message = `processes are being replaced one at a time; waiting for ${describeSlots(view, weak)}${rest}`;
     return { findings: [progress("Rolling", message)] };
   }
@@ -144,7 +144,7 @@ export function planRollingChange(goal: Goal): Outcome {
     const message = `the rolling change waits until ${describeNoSuccessor(view)}`;
     return { steps, findings: [progress("RollingWaits", message)] };
   }
-  const message = `processes are being replaced one at a time; left: slots ${due.join(", ") || "none"}`;
+  const message = `processes are being replaced one at a time${rest}`;
   return { steps, proposal, findings: [progress("Rolling", message)] };
 }
 

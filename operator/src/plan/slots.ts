@@ -68,7 +68,11 @@ export function describeSlots(view: View, indices: readonly number[]): string {
   // "slots 0, 1 (CrashLoop)" would seem to give the reason for both.
   const isAmbiguous = reasons.some((reason, at) => reason === undefined && reasons[at + 1] !== undefined);
   if (isAmbiguous) return texts.map((text) => `slot ${text}`).join(", ");
-  return `${texts.length === 1 ? "slot" : "slots"} ${texts.join(", ")}`;
+  return listSlots(texts);
+}
+
+export function listSlots(slots: readonly (number | string)[]): string {
+  return `${slots.length === 1 ? "slot" : "slots"} ${slots.join(", ")}`;
 }
 
 /** Why the process does not run, if known. */

@@ -25,7 +25,7 @@ given:
 steps:
   - "transferLeadership c # the process of the leader has to be replaced"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
 ---
 title: "repeated failures are reported"
 given:
@@ -39,7 +39,7 @@ given:
 steps:
   - "transferLeadership b # the process of the leader has to be replaced"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
   Degraded: "True LeadershipStays: the leader did not hand over to b (slot 1), c (slot 2) in 2 attempts; the next member is tried"
 ---
 title: "after four attempts the process of the leader is replaced while it leads"
@@ -55,7 +55,7 @@ steps:
   - "latch Restart slot 0 pod-0 @10 # slot 0 has an old template"
   - "restartSlot 0 pod-0 evict # slot 0 has an old template"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
   Degraded: "True LeadershipStays: the leader did not hand over to b (slot 1), c (slot 2) in 4 attempts; the plan continues without that"
 ---
 title: "after four attempts a leader that has to leave removes itself"
@@ -82,4 +82,4 @@ given:
 steps:
   - "transferLeadership b # the process of the leader has to be replaced"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"

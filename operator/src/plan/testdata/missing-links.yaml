@@ -218,7 +218,7 @@ given:
     - { says: member c, hash: h1 }
 steps: []
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 2"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 2"
 ---
 title: "the leader hands over to a voter that has all connections"
 given:
@@ -240,7 +240,7 @@ given:
 steps:
   - "transferLeadership d # the process of the leader has to be replaced"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 2"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 2"
   Degraded: "True MembersDisconnected: there is no connection between store-0 and store-1, so the store may elect no leader if a member stops: check firewalls, DNS and certificates for the peer ports"
 ---
 title: "a scale-in does not leave two voters without a connection"

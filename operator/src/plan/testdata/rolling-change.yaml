@@ -78,7 +78,7 @@ given:
 steps:
   - "transferLeadership b # the process of the leader has to be replaced"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
 ---
 title: "a process that serves nothing is replaced first, without an eviction (E8)"
 given:
@@ -424,7 +424,7 @@ steps:
   - "latch Restart slot 0 pod-0 @10 # slot 0 has an old template"
   - "restartSlot 0 pod-0 delete # slot 0 has an old template"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
 ---
 title: "no process is restarted while a drained one is away (E2)"
 given:

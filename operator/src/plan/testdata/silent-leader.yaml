@@ -88,7 +88,7 @@ steps:
   - "latch Restart slot 0 pod-0 @10 # slot 0 has an old template"
   - "restartSlot 0 pod-0 evict # slot 0 has an old template"
 conditions:
-  Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0"
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
   Degraded: "True LeaderUnreachable: the operator can't reach the leader, store-0 in slot 0, but its followers can. Members are not changed until it can"
 ---
 title: "no process is restarted while a follower may be down (E8)"

@@ -199,7 +199,7 @@ given:
   spec: { drainsMayInterruptService: true }
   configuration: { voters: a }
 steps:
-  - "setBudget 0 of 0 # evictions must leave 0 of the voters in slots 0"
+  - "setBudget 0 of 0 # evictions must leave 0 of the voters in slot 0"
 ---
 title: "the budget allows to evict one of two voters if spec does"
 given:

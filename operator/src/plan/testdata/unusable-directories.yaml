@@ -161,7 +161,7 @@ given:
   budget: { minAvailable: 0, voters: [ 0 ] }
   slots: [ { says: lost-directory a } ]
 steps:
-  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slot 0"
 conditions:
   Degraded: "True DirectoryLost: the data directory, or a file in it, was deleted, unmounted or replaced under a running replica: slot 0. Such a replica can end at any time, and then loses its data: if these are a majority, save the keys now (`rstore export`) and check the file (`rstore import --dry-run`), before you end any replica"
 ---
@@ -172,7 +172,7 @@ given:
   budget: { minAvailable: 0, voters: [ 0 ] }
   slots: [ { says: member a, claim: deleting } ]
 steps:
-  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slot 0"
 conditions:
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
 ---
@@ -185,7 +185,7 @@ given:
   budget: { minAvailable: 0, voters: [ 0 ] }
   slots: [ { says: silent 30, claim: deleting } ]
 steps:
-  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slot 0"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
@@ -212,7 +212,7 @@ given:
   budget: { minAvailable: 0, voters: [ 0 ] }
   slots: [ { says: denied-directory a } ]
 steps:
-  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slot 0"
 conditions:
   Degraded: "True DirectoryNotWritable: a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
 ---
@@ -340,7 +340,7 @@ given:
   budget: { minAvailable: 2, voters: [ 0, 1 ] }
   slots: [ { says: member a }, { says: lost-directory b } ]
 steps:
-  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slots 0"
+  - "setBudget 1 of 0 # evictions must leave 1 of the voters in slot 0"
   - "latch Restart slot 1 pod-1 @10 # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
   - "restartSlot 1 pod-1 delete # the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
 conditions:
