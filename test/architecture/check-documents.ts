@@ -77,6 +77,27 @@ export function checkScripts(documents: readonly Document[], scripts: ReadonlySe
   return violations;
 }
 
+/** GitHub shows rows without a header as text, and drops the cells that a row has beyond those of its header. */
+export function checkTables(documents: readonly Document[]): Violation[] {
+  const violations: Violation[] = [];
+  const barsOf = (row: string): number => row.split(/(?<!\\)\|/).length;
+  for (const { path: file, text } of documents) {
+    const lines = withoutBlocks(text).map((line) => line.trim());
+    let header: string | undefined;
+    for (const [at, content] of lines.entries()) {
+      const report = (message: string) => violations.push({ file, line: at + 1, message });
+      if (!content.startsWith("|")) header = undefined;
+      else if (header === undefined) {
+        header = content;
+        if (!/^[|:\s-]+$/.test(lines[at + 1] ?? "")) report("the table has no header");
+      } else if (barsOf(content) > barsOf(header)) {
+        report("the row has more cells than its header: write a bar in a cell as \\|");
+      }
+    }
+  }
+  return violations;
+}
+
 /**
  * Checks references of the form `*Dashboard* › **Panel**, **Panel**`. Returns the missing panels as `Dashboard ›
  * Panel`.

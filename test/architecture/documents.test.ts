@@ -5,7 +5,14 @@ import { exitCodes } from "@rstore/replica/internal/errors";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { etcdReference } from "../etcd/reference.ts";
-import { checkLinks, checkNamedPaths, checkPanels, checkScripts, type Document } from "./check-documents.ts";
+import {
+  checkLinks,
+  checkNamedPaths,
+  checkPanels,
+  checkScripts,
+  checkTables,
+  type Document,
+} from "./check-documents.ts";
 import { settingsReference } from "./settings-reference.ts";
 import {
   describeViolations,
@@ -95,6 +102,7 @@ it("docs/reference/exit-codes.md has a row for each exit code of a replica", () 
 
 describe("references in the documents", () => {
   it("every relative link and anchor resolves", () => expectNone(checkLinks(documents, exists)));
+  it("every table has a header with all its columns", () => expectNone(checkTables(documents)));
   it("every path in backticks exists", () => expectNone(checkNamedPaths(documents, exists)));
   it("ARCHITECTURE.md has a line for each folder of proto, replica and operator", () => {
     // After a change of branch, Git leaves a folder behind if it contains an ignored file, such as .DS_Store.
@@ -243,6 +251,11 @@ describe("the checks of documents", () => {
       "Store › Gone",
       "Fleet › Leader",
     ]);
+  });
+
+  it("refuses rows after a paragraph, and a bar that splits a cell", () => {
+    const text = "| a | b |\n|---|---|\n| `x \\| y` | 1 |\n| `x | y` | 2 |\n\nText.\n| c | d |\n| e | f |\n";
+    expect(checkTables([{ path: "a.md", text }]).map(({ line }) => line)).toEqual([4, 7]);
   });
 
   it("refuses a script that package.json does not have", () => {
