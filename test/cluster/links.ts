@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { Writable } from "node:stream";
 import { freePort } from "./ports.ts";
@@ -84,7 +85,7 @@ export class Links {
   /** Adds a proxy for a replica. Returns the URL to advertise. */
   async add(end: LinkEnd): Promise<string> {
     const port = await freePort();
-    const server = createServer((socket) => this.#accept(socket, end));
+    const server = createServer((socket) => void this.#accept(socket, end));
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
       server.listen(port, "127.0.0.1", resolve);
@@ -152,9 +153,11 @@ export class Links {
     for (const flow of this.#flows) flow.hold(this.#cut.has(linkName(flow.from, flow.to)));
   }
 
-  #accept(inbound: Socket, target: LinkEnd): void {
-    const from = this.#dialler(inbound) ?? "outside";
-    if (this.#refused.has(linkName(from, target.name))) {
+  async #accept(inbound: Socket, target: LinkEnd): Promise<void> {
+    inbound.on("error", () => {});
+    const from = await this.#dialler(inbound);
+    const isClosed = inbound.destroyed || !this.#ends.get(target.name)!.server.listening;
+    if (from === undefined || isClosed || this.#refused.has(linkName(from, target.name))) {
       inbound.destroy();
       return;
     }
@@ -174,14 +177,16 @@ export class Links {
     outbound.on("close", sweep);
   }
 
-  /** The replica whose process holds the other end of a connection. */
-  #dialler(socket: Socket): string | undefined {
-    const inode = inodeOfConnection(socket.remotePort, socket.localPort);
-    if (inode === undefined) return undefined;
+  /** The replica whose process holds the other end of a connection, or "outside". Undefined if that end is closed. */
+  async #dialler({ remotePort, localPort }: Socket): Promise<string | undefined> {
+    // A list that changes while it is read can lack a socket.
+    const inode =
+      (await inodeOfConnection(remotePort, localPort)) ?? (await inodeOfConnection(remotePort, localPort));
+    if (inode === undefined || inode === "0") return undefined;
     for (const { end } of this.#ends.values()) {
       if (end.pid !== undefined && holdsSocket(end.pid, inode)) return end.name;
     }
-    return undefined;
+    return "outside";
   }
 }
 
@@ -189,17 +194,18 @@ function linkName(from: string, to: string): string {
   return `${from}>${to}`;
 }
 
-/** The inode of the loopback socket with these ports. */
-function inodeOfConnection(
+/**
+ * The inode of the loopback socket with these ports. The list has thousands of closed sockets while other tests run. A
+ * synchronous read for each new connection would stop all links for seconds.
+ */
+async function inodeOfConnection(
   localPort: number | undefined,
   remotePort: number | undefined,
-): string | undefined {
+): Promise<string | undefined> {
   if (localPort === undefined || remotePort === undefined) return undefined;
   const hex = (port: number) => port.toString(16).toUpperCase().padStart(4, "0");
   const wanted = ` 0100007F:${hex(localPort)} 0100007F:${hex(remotePort)} `;
-  const line = readFileSync("/proc/net/tcp", "latin1")
-    .split("\n")
-    .find((text) => text.includes(wanted));
+  const line = (await readFile("/proc/net/tcp", "latin1")).split("\n").find((text) => text.includes(wanted));
   return line?.trim().split(/\s+/)[9];
 }
 
