@@ -35,7 +35,7 @@ const writes: { readonly put: Names<PutOptions>; readonly delete: Names<DeleteOp
   delete: { ...call, rangeEnd: true, toEnd: true, prefix: true, previous: true, expectedModRevision: true },
 };
 
-/** Ignored, because programs share options between reads and writes. */
+/** Writes ignore these options of reads, because programs pass the same options to both. */
 const ofReads = ["consistency", "minRevision"];
 
 /** The options of writes contain the operation's own fields if they come from a batch. */

@@ -177,9 +177,9 @@ export class Links {
     outbound.on("close", sweep);
   }
 
-  /** The replica whose process holds the other end of a connection, or "outside". Undefined if that end is closed. */
+  /** The name of the replica that opened a connection; "outside" for other callers. Undefined if the caller has closed it. */
   async #dialler({ remotePort, localPort }: Socket): Promise<string | undefined> {
-    // A list that changes while it is read can lack a socket.
+    // A read of /proc/net/tcp can miss a socket while others open or close, so a miss is checked again.
     const inode =
       (await inodeOfConnection(remotePort, localPort)) ?? (await inodeOfConnection(remotePort, localPort));
     if (inode === undefined || inode === "0") return undefined;
@@ -195,8 +195,8 @@ function linkName(from: string, to: string): string {
 }
 
 /**
- * The inode of the loopback socket with these ports. The list has thousands of closed sockets while other tests run. A
- * synchronous read for each new connection would stop all links for seconds.
+ * The inode of the loopback socket with these ports. Beside other tests, /proc/net/tcp lists thousands of sockets.
+ * A synchronous read for each new connection would stop all links for seconds.
  */
 async function inodeOfConnection(
   localPort: number | undefined,

@@ -3,13 +3,17 @@ import { DiskSpace } from "../storage/disk-space.ts";
 import { removeFolder, temporaryFolder } from "../storage/testing/fixtures.ts";
 import { DiskWatch } from "./disk-watch.ts";
 
-test("a disk without free inodes is a problem, although it has free bytes and accepts puts", async () => {
+function spaceForTest(
+  options: Omit<ConstructorParameters<typeof DiskSpace>[0], "directory" | "reserveFile">,
+) {
   const directory = temporaryFolder();
   onTestFinished(() => removeFolder(directory));
+  return new DiskSpace({ directory, reserveFile: `${directory}/reserve`, ...options });
+}
+
+test("a disk without free inodes is a problem, although it has free bytes and accepts puts", async () => {
   let isOutOfInodes = true;
-  const space = new DiskSpace({
-    directory,
-    reserveFile: `${directory}/reserve`,
+  const space = spaceForTest({
     reserveMaxBytes: 0,
     quotaBytes: 1e9,
     usage: () => ({ usedBytes: 0, fileBytes: 0 }),
@@ -25,11 +29,7 @@ test("a disk without free inodes is a problem, although it has free bytes and ac
 });
 
 test("a full disk names the data that was set aside, until that data is gone", async () => {
-  const directory = temporaryFolder();
-  onTestFinished(() => removeFolder(directory));
-  const space = new DiskSpace({
-    directory,
-    reserveFile: `${directory}/reserve`,
+  const space = spaceForTest({
     reserveMaxBytes: 0,
     quotaBytes: 1e9,
     usage: () => ({ usedBytes: 1e8, fileBytes: 1e8 }),
@@ -56,11 +56,7 @@ test.each([
     /other files/,
   ],
 ])("the advice fits a store whose disk is full with %s", async (_, { totalBytes, ...usage }, advice) => {
-  const directory = temporaryFolder();
-  onTestFinished(() => removeFolder(directory));
-  const space = new DiskSpace({
-    directory,
-    reserveFile: `${directory}/reserve`,
+  const space = spaceForTest({
     reserveMaxBytes: 1e7,
     quotaBytes: 1e10,
     usage: () => usage,

@@ -195,8 +195,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Drops followers without progress, and the copy if nobody needs it. The copy stays for further followers while the log
-   * continues it, but not on a low disk: that refuses puts, so the log would never move on (B11).
+   * Drops followers without progress. An unused copy is kept for further followers until the log is compacted past it.
+   * On a low disk it is deleted at once: puts are refused there, so the log would never be compacted that far (B11).
    */
   tick({ isDiskLow = false } = {}): void {
     const { clock, limits, source, log, logger, metrics, failed, acknowledged } = this.#parts;

@@ -21,7 +21,7 @@ const fileGrowthShare = 8;
 export type DiskState = "ok" | "low" | "full";
 
 /**
- * What must give way when the disk is low. `keys`: deletes and a compaction free enough space for puts. `free-pages`:
+ * The cause of a low disk. `keys`: deletes and a compaction free enough space for puts. `free-pages`:
  * the store's file has room, but has left none for the log. `other-files`: files outside of the store.
  */
 export type DiskFiller = "keys" | "free-pages" | "other-files";

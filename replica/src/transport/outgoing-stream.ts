@@ -100,7 +100,7 @@ export class OutgoingStream {
   #failures = 0;
   /** The reasons in the warnings about the present outage. */
   readonly #warnedOf = new Set<string>();
-  /** The last reason for each address that was dialled since a warning was due. */
+  /** Why the last attempt at each address failed. Cleared each time that a warning is due. */
   readonly #reasons = new Map<string, string>();
 
   constructor(parts: OutgoingParts, options: OutgoingStreamOptions) {
@@ -391,7 +391,7 @@ export class OutgoingStream {
   }
 }
 
-/** Adds the addresses that failed for another reason. They are sorted, so that the same outage gives the same text. */
+/** Appends each address whose failure differs from `reason`. The order is fixed, so that a repeated warning is recognized. */
 function describeOutage(reason: string, byAddress: ReadonlyMap<string, string>): string {
   const others = [...byAddress].filter(([, other]) => other !== reason);
   return [reason, ...others.map(([address, other]) => `at ${address}: ${other}`).sort()].join("; ");

@@ -237,7 +237,7 @@ describe("members that require TLS", () => {
     const fail = (_host: string, _options: unknown, done: () => void) => process.nextTick(done, unknown);
     const lookup = vi.spyOn(dns, "lookup").mockImplementation(fail as never);
     onTestFinished(() => lookup.mockRestore());
-    // As behind a NAT, the member does not listen at the address that its hello comes from.
+    // The member calls from an address at which it does not listen, like a member behind a NAT.
     const peerUrl = "http://five.peers.example:1";
     five.handler.peerUrl = peerUrl;
     await connect(five, one);

@@ -107,7 +107,7 @@ it("the pod has the nodes and the priority of the replicas, but not their affini
   expect(spec!.priorityClassName).toBe("high");
 });
 
-it("the pod runs as the user of the replicas, and with their restrictions", () => {
+it("the pod for backups has the security context of the replicas", () => {
   const store = storeFrom({ ...resource, spec: { backup } });
   const { template } = buildPodTemplate(store, "rstore-replica:1");
   const { spec } = buildBackupDeployment(store, store.spec.backup!, template).spec!.template;
