@@ -269,6 +269,7 @@ describe("the metrics of three replicas after writes, an election and a snapshot
 const mayBeMissing: ReadonlySet<string> = new Set([
   "rstore_process_memory_limit_bytes",
   "rstore_tls_certificate_expiry_timestamp_seconds",
+  "rstore_tls_certificate_lifetime_seconds",
 ]);
 
 function ownValues(page: Exposition): Set<string> {

@@ -94,6 +94,9 @@ describe.skipIf(announced(missing))("a real Prometheus over a real store", { tim
     await site.settled(3, patienceMs);
     const secure = 'count(rstore_tls_certificate_expiry_timestamp_seconds{port="metrics"}) == 3';
     await store.sees(secure);
+    await store.sees(
+      'count(round(rstore_tls_certificate_lifetime_seconds{port="metrics"} / 86400) == 90) == 3',
+    );
     await store.isScrapedByTheGuide();
   });
 

@@ -246,30 +246,38 @@ function memoryNearLimit(timing: Timing): Alert {
   };
 }
 
-/** The operator replaces a certificate 60 days before its end, and other issuers 30 days before or earlier. */
+/** The operator replaces a certificate 60 days before its end, and other issuers when a third of its life is left, or earlier. */
 function certificateExpires(timing: Timing): Alert {
   const expiry = "rstore_tls_certificate_expiry_timestamp_seconds";
-  const day = 86_400;
-  const endsAfter = (days: number, port: string) =>
-    ofReplicas(expiry, [`${days * day}x60`], `,port="${port}"`);
+  const lifetime = "rstore_tls_certificate_lifetime_seconds";
+  const series = (metric: string, days: number, port: string) =>
+    ofReplicas(metric, [`${days * 86_400}x60`], `,port="${port}"`);
+  const daysLeft = (days: number, ofDays: number, port: string) => ({
+    ...series(expiry, days, port),
+    ...series(lifetime, ofDays, port),
+  });
+  const firing = (port: string, value: string) => ({ at: "30m", labels: { ...storeLabels, port }, value });
   return {
     name: "RstoreCertificateExpires",
     severity: "warning",
-    expr: `min by (namespace, store, port) (${expiry}) - time() < ${timing.horizonSeconds("21d")}`,
+    expr:
+      `min by (namespace, store, port) (${expiry} - time() unless ${expiry} - time() > ${lifetime} / 4) ` +
+      `< ${timing.horizonSeconds("21d")}`,
     for: timing.duration("10m"),
     summary: `A TLS certificate of ${aStore} expires`,
     description:
       `The certificate of ${aStore} for {{ $labels.port }} expires soon or has expired ` +
       "(time left: {{ $value | humanizeDuration }}). After its end, new connections fail.",
     fires: [
-      {
-        series: endsAfter(20, "members"),
-        at: "30m",
-        labels: { ...storeLabels, port: "members" },
-        value: "19d 23h 30m 0s",
-      },
+      { series: daysLeft(20, 90, "members"), ...firing("members", "19d 23h 30m 0s") },
+      { series: daysLeft(11, 45, "clients"), ...firing("clients", "10d 23h 30m 0s") },
+      // Replicas of earlier versions don't report the lifetime.
+      { series: series(expiry, 20, "members"), ...firing("members", "19d 23h 30m 0s") },
     ],
-    quiet: [{ series: { ...endsAfter(22, "members"), ...endsAfter(89, "clients") }, at: "30m" }],
+    quiet: [
+      { series: { ...daysLeft(22, 90, "members"), ...daysLeft(89, 3650, "clients") }, at: "30m" },
+      { series: { ...daysLeft(15, 45, "clients"), ...daysLeft(1, 3, "members") }, at: "30m" },
+    ],
   };
 }
 

@@ -208,7 +208,7 @@ groups:
           description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} uses {{ $value | humanizePercentage }} of its memory limit (without pages of files) or of its JavaScript heap; at 100% the process ends."
           runbook: docs/runbooks/replicas.md#rstorememorynearlimit
       - alert: RstoreCertificateExpires
-        expr: min by (namespace, store, port) (rstore_tls_certificate_expiry_timestamp_seconds) - time() < 1814400
+        expr: min by (namespace, store, port) (rstore_tls_certificate_expiry_timestamp_seconds - time() unless rstore_tls_certificate_expiry_timestamp_seconds - time() > rstore_tls_certificate_lifetime_seconds / 4) < 1814400
         for: 10m
         labels:
           severity: warning

@@ -132,4 +132,5 @@ export interface ProcessReading {
 export interface CertificateReading {
   readonly port: string;
   readonly endsMs: number;
+  readonly lifeMs: number;
 }

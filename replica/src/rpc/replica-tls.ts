@@ -43,7 +43,7 @@ export async function openTls(config: ReplicaConfig, log: Logger): Promise<Repli
     clients: await open("client", ["h2", "http/1.1"]),
     peers,
     metrics: await open("metrics", ["http/1.1"]),
-    certificates: () => opened.map(({ port, current }) => ({ port, endsMs: current.endsMs })),
+    certificates: () => opened.map(({ port, current: { endsMs, lifeMs } }) => ({ port, endsMs, lifeMs })),
     problems: () => opened.flatMap((certificate) => certificate.problems(Date.now())),
     close() {
       for (const certificate of opened) certificate.close();

@@ -21,7 +21,9 @@ export interface Certificate {
   readonly startsMs: number;
   /** The end of the certificate, or of one of its authorities if that is earlier. */
   readonly endsMs: number;
-  /** The subject of the authority that ends before the certificate. */
+  /** For how long the certificate or authority that ends first is valid, from its start. */
+  readonly lifeMs: number;
+  /** The subject of the authority that ends before the certificate, or with it. */
   readonly endingAuthority: string | undefined;
 }
 
@@ -50,6 +52,7 @@ export async function readCertificate(
     names: own.subjectAltName ?? "",
     startsMs: Date.parse(own.validFrom),
     endsMs: Date.parse(ending.validTo),
+    lifeMs: Date.parse(ending.validTo) - Date.parse(ending.validFrom),
     endingAuthority: ending === own ? undefined : ending.subject.replaceAll("\n", ", "),
   };
 }

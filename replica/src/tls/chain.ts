@@ -3,7 +3,8 @@ import { certificatesIn } from "@rstore/proto/program/pem-files";
 
 /**
  * The certificate that ends first among `own` and its authorities in these PEM files. Callers refuse `own` from then on. Of
- * several chains, such as those of a renewed authority, the one that lasts longest counts.
+ * several chains, such as those of a renewed authority, the one that lasts longest counts. If an authority ends at the same
+ * time, it is the result: issuers cut certificates off at their own end, so a renewal would not help.
  */
 export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509Certificate {
   const texts = pems.flatMap(certificatesIn);
@@ -28,7 +29,7 @@ function firstInChain(certificate: X509Certificate, others: readonly X509Certifi
   const issuers = others.filter((other) => isIssuedBy(certificate, other));
   const rest = others.filter((other) => !issuers.includes(other));
   const [best] = issuers.map((issuer) => firstInChain(issuer, rest)).sort((a, b) => endsMs(b) - endsMs(a));
-  return best !== undefined && endsMs(best) < endsMs(certificate) ? best : certificate;
+  return best !== undefined && endsMs(best) <= endsMs(certificate) ? best : certificate;
 }
 
 function isIssuedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {

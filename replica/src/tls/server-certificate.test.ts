@@ -110,6 +110,20 @@ describe("a certificate whose authority ends first", () => {
     ]);
   });
 
+  test.each([
+    ["later", 365],
+    ["at the same time", 6],
+  ])("is reported in the last 7 days of its root, also if it is new and ends %s", async (_, days) => {
+    const root = await createAuthority("root", lasting(6));
+    const validity = { ...lasting(days), startsMs: nowMs };
+    save(await issueCertificate(root, { name: "a", hosts: ["a.example"], ...validity }), root);
+    const certificate = await open();
+    expect(certificate.problems(nowMs)).toEqual([
+      expect.stringMatching(/expires at \S+ with its authority "CN=root"$/),
+    ]);
+    expect(certificate.current.lifeMs).toBe(106 * DAY_MS);
+  });
+
   test("ends with the intermediate certificate in its file", async () => {
     const root = opensslAuthority({ name: "root" });
     const site = opensslAuthority({ name: "site", issuer: root, days: 30 });

@@ -78,10 +78,10 @@ export class ServerCertificate {
   }
 
   #flawAt(nowMs: number): string | undefined {
-    const { startsMs, endsMs } = this.#current;
+    const { endsMs, lifeMs } = this.#current;
     const refusal = validityRefusal(this.#current, nowMs) ?? this.#flaw;
     if (refusal !== undefined) return refusal;
-    const warningMs = Math.min(EXPIRY_WARNING_MS, (endsMs - startsMs) / 5);
+    const warningMs = Math.min(EXPIRY_WARNING_MS, lifeMs / 5);
     return endsMs - nowMs < warningMs ? `expires at ${endText(this.#current)}` : undefined;
   }
 

@@ -41,6 +41,14 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
     read: ({ certificates }) =>
       certificates.map(({ port, endsMs }) => ({ labels: { port }, value: endsMs / 1000 })),
   },
+  {
+    name: "rstore_tls_certificate_lifetime_seconds",
+    help: "Length of the validity of the TLS certificate in use, or of its authority if that ends first, by port; absent for ports without TLS.",
+    type: "gauge",
+    labels: { port: ["clients", "members", "metrics"] },
+    read: ({ certificates }) =>
+      certificates.map(({ port, lifeMs }) => ({ labels: { port }, value: lifeMs / 1000 })),
+  },
 ];
 
 export const processCounted = {
