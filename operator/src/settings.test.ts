@@ -32,6 +32,7 @@ it.each([
   ["--workers", "", "give a whole number from 1 to 64"],
   ["--lease-seconds", "15s", "give a whole number from 3 to 3600"],
   ["--log-level", "loud", "give one of debug, info, warn, error"],
+  ["--namespaces", "--no-leader-elect", "needs a value before --no-leader-elect"],
   ["--lease-name", "caf\uFFFD", "it is not UTF-8"],
 ])("%s %j is refused with the name of the flag", (flag, value, why) => {
   const exit = vi.spyOn(process, "exit").mockImplementation((code) => {

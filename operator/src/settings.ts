@@ -1,3 +1,4 @@
+import { checkOptionValues } from "@rstore/proto/program/option-values";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { logLevels } from "./log.ts";
 import { version } from "./version.ts";
@@ -114,6 +115,7 @@ export function settingsFrom(argv: readonly string[]): Settings {
   for (const { envVar } of command.options) {
     if (envVar !== undefined && process.env[envVar]?.trim() === "") delete process.env[envVar];
   }
+  checkOptionValues(command, argv);
   const { namespaces, ...settings } = command.parse([...argv]).opts<Settings & { namespaces: string }>();
   return {
     ...settings,

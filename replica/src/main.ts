@@ -1,6 +1,7 @@
 import "./stop-signals.ts";
 import { readdirSync } from "node:fs";
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
+import { checkOptionValues } from "@rstore/proto/program/option-values";
 import { Command, Option } from "commander";
 import { exitCodes, FatalError, fatalFields } from "./errors.ts";
 import type { ReplicaEvents } from "./events.ts";
@@ -65,6 +66,7 @@ async function main(): Promise<void> {
   const command = createCommand().exitOverride(({ exitCode }) =>
     process.exit(exitCode === 0 ? exitCodes.ok : exitCodes.invalidConfiguration),
   );
+  checkOptionValues(command, process.argv);
   command.parse();
   const flags: Record<string, unknown> = command.opts();
   const file = typeof flags.config === "string" ? flags.config : undefined;

@@ -16,6 +16,18 @@ it("a flag with a typographic dash is named, instead of the setting that is then
   }
 });
 
+it.each(["--leave", "--join=http://a.example:4101"])(
+  "%s is not taken for a missing data directory",
+  (flag) => {
+    // The wrong level keeps a replica from starting if the check is missing.
+    const argv = [replicaBinary, "--data-dir", flag, "--log-level", "loud"];
+    expect(spawnSync(process.execPath, argv, options)).toMatchObject({
+      status: 64,
+      stderr: `error: option '--data-dir' needs a value before ${flag.split("=")[0]}\n`,
+    });
+  },
+);
+
 it("a user who may not read the installed packages is not told to install them", () => {
   const checkout = scratchDirectory("umask");
   const packages = join(checkout, "node_modules");

@@ -140,10 +140,42 @@ describe("keys", () => {
     },
   );
 
-  test.each(["--dry-run", "--skip-existing"])("%s is not taken for a missing value", async (word) => {
-    expect(await rstore(at("import", "--dest-prefix", word))).toMatchObject({
+  test.each([
+    ["import --dest-prefix --dry-run", "--dest-prefix"],
+    ["import --dest-prefix --skip-existing", "--dest-prefix"],
+    ["import --dest-prefix --timeout 1s --dry-run", "--dest-prefix"],
+    ["import --dest-prefix --timeout=1s --dry-run", "--dest-prefix"],
+    ["import --user --dry-run", "--user"],
+    ["range --ca-file --user=alice:secret", "--ca-file"],
+    ["export --prefix --serializable", "--prefix"],
+    ["range --prefix --count", "--prefix"],
+    ["range --prefix --limit=5", "--prefix"],
+  ])("an option is not taken for a missing value: %s", async (line, option) => {
+    const words = line.split(" ");
+    const [next] = words.at(-1)!.split("=");
+    expect(await rstore(at(...words))).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining(`option '--dest-prefix' needs a value before ${word}`),
+      stdout: "",
+      stderr: expect.stringContaining(`option '${option}' needs a value before ${next}\n`),
+    });
+  });
+
+  test.each(["--prefix=--count", "--prefix --co", "--prefix -o table --co"])(
+    "a value may begin with dashes: %s",
+    async (words) => {
+      expect(await rstore(at("put", "--", "--counter", "1"))).toMatchObject({ code: 0 });
+      expect(await rstore(at("range", ...words.split(" "), "--count"))).toMatchObject({
+        code: 0,
+        stdout: "1\n",
+      });
+      expect(await rstore(at("del", "--", "--counter"))).toMatchObject({ code: 0 });
+    },
+  );
+
+  test("range says where the prefix belongs, which del and watch take as their argument", async () => {
+    expect(await rstore(at("range", "app/", "--prefix"))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("as in: rstore range --prefix users/"),
     });
   });
 

@@ -1,0 +1,42 @@
+/** What this file needs of a command of commander. */
+export interface Parser {
+  readonly options: readonly {
+    readonly required: boolean;
+    readonly long?: string | undefined;
+    readonly short?: string | undefined;
+  }[];
+  error(message: string): never;
+}
+
+/**
+ * Refuses an option as the value of another, in a program without commands. In `--data-dir $EMPTY --leave`, the parser would take
+ * `--leave` for the folder.
+ */
+export function checkOptionValues(program: Parser, argv: readonly string[]): void {
+  for (const [at, word] of argv.entries()) {
+    const before = argv[at - 1];
+    if (takesValue(program, before)) checkOptionValue(program, before, word);
+  }
+}
+
+/** Refuses an option of `parser` as the value of `option`. */
+export function checkOptionValue(parser: Parser, option: string, word: string): void {
+  // What follows the name can be a password.
+  if (hasOption(parser, word)) parser.error(`error: option '${option}' needs a value before ${nameOf(word)}`);
+}
+
+export function takesValue({ options }: Parser, word: string | undefined): word is string {
+  return (
+    word !== undefined &&
+    options.some(({ required, long, short }) => required && [long, short].includes(word))
+  );
+}
+
+/** Whether the word is a long option, with or without `=` and a value. */
+export function hasOption({ options }: Parser, word: string): boolean {
+  return options.some(({ long }) => long === nameOf(word));
+}
+
+function nameOf(word: string): string {
+  return word.split("=")[0]!;
+}
