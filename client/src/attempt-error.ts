@@ -48,8 +48,14 @@ export function attemptErrorFrom(error: unknown): AttemptError {
   return new AttemptError("internal", message, { applied: "maybe", cause: error });
 }
 
-/** The error for a login that timed out. The call that waited for the login was not sent. */
-export function lateLogin(message: string): AttemptError {
+/**
+ * The error for a login that timed out. The call that waited for the login was not sent. With `waitsForSecret`, the
+ * application is the cause, and no replica has got the login.
+ */
+export function lateLogin(problem: string, waitsForSecret = false): AttemptError {
+  const message = waitsForSecret
+    ? `${problem}: the function for the password or the token has not returned`
+    : problem;
   return new AttemptError("deadline-exceeded", message, { applied: "no", facts: { subject: loginSubject } });
 }
 

@@ -190,7 +190,7 @@ test("a login that takes too long is not reported as a missing connection", asyn
   const client = clientOf([fake], { timeoutMs: 300, auth });
   await expect
     .poll(async () => (await failure(client.get("a"))).message)
-    .toContain(`the login at ${fake.url} did not end in time`);
+    .toContain(`the login at ${fake.url} did not end in time: the function for the password or the token`);
 });
 
 test("a stream opens another connection if the server accepts no more on the present one", async () => {

@@ -39,7 +39,7 @@ export class LoginRace {
   constructor(logIn: Promise<LogIn>, onLogin: (login: Login) => void) {
     this.#onLogin = onLogin;
     this.#deadline = backgroundTimer(raceMaxMs, () => {
-      this.#reject(lateLogin(`the login did not end within ${raceMaxMs} ms`));
+      this.#reject(lateLogin(`the login did not end within ${raceMaxMs} ms`, this.waitsForSecret));
     });
     logIn.then(
       (known) => {
@@ -52,6 +52,10 @@ export class LoginRace {
 
   get isOver(): boolean {
     return this.#isOver;
+  }
+
+  get waitsForSecret(): boolean {
+    return !this.#isOver && this.#logIn === undefined;
   }
 
   join(connection: ReplicaConnection, channel: OpenChannel): Promise<Login> {

@@ -73,6 +73,11 @@ class Logins {
       : undefined;
   }
 
+  get waitsForSecret(): boolean {
+    const secret = "token" in this.#auth ? this.#auth.token : this.#auth.password;
+    return typeof secret === "function" && this.#race?.waitsForSecret === true;
+  }
+
   /** Calls that need a login at the same time share it. */
   async get(connection: ReplicaConnection, channel: OpenChannel): Promise<Login> {
     const { current } = this;
@@ -185,6 +190,10 @@ class IdentifiedConnection implements ReplicaConnection {
     return this.#waitingOpens > 0;
   }
 
+  get waitsForSecret(): boolean {
+    return this.#logins.waitsForSecret;
+  }
+
   async open(): Promise<Channel> {
     const channel = await this.#connection.open();
     this.#waitingOpens++;
@@ -219,7 +228,7 @@ class IdentifiedConnection implements ReplicaConnection {
   #logIn(channel: Channel, timeoutMs: number): Promise<Login> {
     const { promise, resolve, reject } = Promise.withResolvers<Login>();
     const timer = setTimeout(() => {
-      reject(lateLogin("the login did not end in time"));
+      reject(lateLogin("the login did not end in time", this.waitsForSecret));
     }, timeoutMs);
     this.#logins.get(this.#connection, async () => channel).then(resolve, reject);
     return promise.finally(() => clearTimeout(timer));

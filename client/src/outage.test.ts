@@ -72,3 +72,25 @@ test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([
   await stream.next();
   expect(onOutage).toHaveBeenLastCalledWith(undefined);
 });
+
+test.each<[string, (client: Client, signal: AbortSignal) => Promise<unknown>]>([
+  ["watch", (client, signal) => client.watch({ key: "a" }, { signal }).started()],
+  ["scan", (client, signal) => client.scan({ signal }).next()],
+])("a %s that waits for the function for the secret does not blame the replica", async (_, read) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const token = () => new Promise<string>(() => {});
+  const onOutage = vi.fn();
+  const client = clientOf(["http://localhost:1"], { onOutage, auth: { token } });
+  const failed = vi.spyOn(client.calls.outages!, "attemptFailed");
+  const stopping = new AbortController();
+  const reading = read(client, stopping.signal).catch(() => {});
+  await vi.advanceTimersByTimeAsync(30_000);
+  stopping.abort();
+  await vi.advanceTimersByTimeAsync(30_000);
+  await reading;
+  expect(onOutage).toHaveBeenCalled();
+  for (const [, { message }] of failed.mock.calls) {
+    expect(message).toContain("the function for the password or the token has not returned");
+  }
+});

@@ -1,5 +1,5 @@
 import { KvService, type RangeRequest, type RangeResponse } from "@rstore/proto/rstore/v1/kv";
-import { AttemptError } from "./attempt-error.ts";
+import { AttemptError, lateLogin } from "./attempt-error.ts";
 import { keyAfter, mapKeyFrom, prefixEnd } from "./bytes.ts";
 import type { Calls } from "./calls.ts";
 import { checkRange } from "./check-range.ts";
@@ -53,6 +53,7 @@ export function scanRange(
     // The stream broke after the last key of the range.
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
     const silent = (): AttemptError => {
+      if (attempt.endpoint.connection.waitsForSecret) return lateLogin("the login did not end in time", true);
       // On a slow network, no message might ever arrive in time.
       silenceMaxMs *= 2;
       const message = `${attempt.endpoint.url} sends nothing`;

@@ -65,6 +65,8 @@ export interface ReplicaConnection {
   readonly ready: Channel | undefined;
   /** Whether the replica is connected, and calls still wait for the login. */
   readonly waitsForLogin?: boolean;
+  /** Whether a login waits for the application's function for the password or the token. */
+  readonly waitsForSecret?: boolean;
   /** Returns a channel that answers. Rejects with an AttemptError. */
   open(): Promise<Channel>;
   /** Sends a request with a streamed response. Rejects with an AttemptError. */

@@ -8,7 +8,7 @@ import {
   type Event as WireEvent,
 } from "@rstore/proto/rstore/v1/watch";
 import { anySignal } from "./any-signal.ts";
-import { AttemptError, attemptErrorFromAnswer } from "./attempt-error.ts";
+import { AttemptError, attemptErrorFromAnswer, lateLogin } from "./attempt-error.ts";
 import { keyAfter } from "./bytes.ts";
 import { flagField, invalidField, revisionField } from "./call-fields.ts";
 import type { Calls } from "./calls.ts";
@@ -340,7 +340,8 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
   return new RstoreError("compacted", message, { facts: cause.facts, cause });
 }
 
-function silent({ url }: Endpoint, hasAnswered: boolean): AttemptError {
+function silent({ url, connection }: Endpoint, hasAnswered: boolean): AttemptError {
+  if (!hasAnswered && connection.waitsForSecret) return lateLogin("the login did not end in time", true);
   const cause = hasAnswered
     ? "it may be cut off from changes, or a majority may be down"
     : "it may hang or be cut off, a proxy may buffer its responses, or no connection to it may be free";
