@@ -76,7 +76,7 @@ export function putOperation(key: BytesLike, value: BytesLike, options: PutOptio
   put.key = keyFrom(key);
   put.value = ownBytes(value, "value");
   if (put.key.length + put.value.length > putMaxBytes) {
-    const problem = `has ${put.value.length} bytes; the most, with the key, are ${putMaxBytes}`;
+    const problem = `has ${put.value.length} bytes; the limit, with the key, is ${putMaxBytes}`;
     throw invalidField("value", problem, putMaxBytes);
   }
   if (flagField(options.previous, "previous")) put.previous = true;

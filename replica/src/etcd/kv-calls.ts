@@ -230,7 +230,7 @@ function checkPutKeys(step: TxnStep): void {
 /** etcd itself has no such limit. */
 function checkKey(key: Uint8Array): void {
   if (key.length <= keyMaxBytes) return;
-  const message = `key has ${key.length} bytes; the most are ${keyMaxBytes}`;
+  const message = `key has ${key.length} bytes; the limit is ${keyMaxBytes}`;
   throw new ReplicaError("invalid-argument", message, {
     outcome: "not-applied",
     detail: { subject: "key", limit: keyMaxBytes },

@@ -135,7 +135,7 @@ function checkIds(request: BootstrapRequest | ResetRequest): void {
 function targetFromRequest(request: ChangeMembershipRequest): TargetMember[] {
   const { members } = request;
   if (members.length > membersMax) {
-    throw invalidField("members", `has ${members.length} members; the most are ${membersMax}`, membersMax);
+    throw invalidField("members", `has ${members.length} members; the limit is ${membersMax}`, membersMax);
   }
   const target = members.map(targetMember);
   if (new Set(target.map((member) => member.id)).size < target.length) {

@@ -30,14 +30,14 @@ export function invalidField(field: string, problem: string, limit?: number): Re
 function checkKey(key: Uint8Array): ReplicaError | undefined {
   if (key.length === 0) return invalidField("key", "must not be empty");
   if (key.length > keyMaxBytes) {
-    return invalidField("key", `has ${key.length} bytes; the most are ${keyMaxBytes}`, keyMaxBytes);
+    return invalidField("key", `has ${key.length} bytes; the limit is ${keyMaxBytes}`, keyMaxBytes);
   }
   return undefined;
 }
 
 function checkBound(bound: Uint8Array, field: string): ReplicaError | undefined {
   if (bound.length <= boundMaxBytes) return undefined;
-  return invalidField(field, `has ${bound.length} bytes; the most are ${boundMaxBytes}`, boundMaxBytes);
+  return invalidField(field, `has ${bound.length} bytes; the limit is ${boundMaxBytes}`, boundMaxBytes);
 }
 
 function checkRangeEnd(start: Uint8Array, end: Uint8Array): ReplicaError | undefined {
