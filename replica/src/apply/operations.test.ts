@@ -418,6 +418,17 @@ describe("a lease", () => {
     });
   });
 
+  test("does not delete a key that was put again with another lease", () => {
+    const member = new TestMember();
+    for (const lease of [5n, 6n]) {
+      member.apply({ type: "lease-grant", lease, ttlMs: 1000 });
+      member.apply(put("a", "", { lease }));
+    }
+    expect(member.apply({ type: "lease-revoke", lease: 5n })).toMatchObject({ deleted: 0 });
+    expect(member.keys).toEqual(["a"]);
+    expect(member.apply({ type: "lease-revoke", lease: 6n })).toMatchObject({ deleted: 1 });
+  });
+
   test("does not delete a key that was put again without it, and can be revoked with any number of keys", () => {
     const member = new TestMember();
     member.apply({ type: "lease-grant", lease: 5n, ttlMs: 1000 });
