@@ -172,6 +172,18 @@ describe("keys", () => {
     },
   );
 
+  test.each([
+    ["get a --ca-file", "--ca-file: the value is empty"],
+    ["backup create backups --encryption-key-file", "--encryption-key-file: the value is empty"],
+    ["access set-issuer https://a.example --audience a --keys", "--keys: the value is empty"],
+    ["debug --file", "--file is empty"],
+  ])("an empty path is not taken for the current folder: %s", async (line, message) => {
+    expect(await rstore(at(...line.split(" "), ""))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(message),
+    });
+  });
+
   test("range says where the prefix belongs, which del and watch take as their argument", async () => {
     expect(await rstore(at("range", "app/", "--prefix"))).toMatchObject({
       code: 2,

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable, Writable } from "node:stream";
-import { secretAsPath } from "@rstore/proto/program/misread-path";
+import { unreadFile } from "@rstore/proto/program/misread-path";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { decodeText } from "@rstore/proto/program/text-file";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
@@ -168,8 +168,7 @@ export class CommandContext {
       if (!isRegular) this.#piped.set(absolute, contents);
       return contents;
     } catch (cause) {
-      const problem = secretAsPath(path, this.io.cwd) ?? (cause as Error).message;
-      throw new CliError(exitCodes.usage, `${flag}: ${problem}`, { cause });
+      throw new CliError(exitCodes.usage, `${flag}: ${unreadFile(path, cause, this.io.cwd)}`, { cause });
     }
   }
 

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import type { MessageInitShape } from "@bufbuild/protobuf";
+import { unreadFile } from "@rstore/proto/program/misread-path";
 import {
   type AccessRole,
   AccessService,
@@ -183,7 +184,7 @@ function readKeys({ io }: CommandContext, file: string): Uint8Array {
   try {
     return readFileSync(resolve(io.cwd, file));
   } catch (cause) {
-    throw new CliError(exitCodes.usage, `--keys: ${(cause as Error).message}`, { cause });
+    throw new CliError(exitCodes.usage, `--keys: ${unreadFile(file, cause, io.cwd)}`, { cause });
   }
 }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { secretAsPath } from "@rstore/proto/program/misread-path";
+import { unreadFile } from "@rstore/proto/program/misread-path";
 import type { CliIo } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 
@@ -13,8 +13,9 @@ export function readEncryptionKey(io: CliIo, path: string | undefined): Uint8Arr
   try {
     bytes = readFileSync(resolve(io.cwd, path));
   } catch (cause) {
-    const problem = secretAsPath(path, io.cwd) ?? (cause as Error).message;
-    throw new CliError(exitCodes.usage, `--encryption-key-file: ${problem}`, { cause });
+    throw new CliError(exitCodes.usage, `--encryption-key-file: ${unreadFile(path, cause, io.cwd)}`, {
+      cause,
+    });
   }
   if (bytes.length === KEY_BYTES) return bytes;
   // PowerShell writes byte-order marks and UTF-16.

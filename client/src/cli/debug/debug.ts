@@ -30,6 +30,7 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
       "the archive is binary: write it to a file or a pipe, not to a terminal",
     );
   }
+  if (file === "") throw new CliError(exitCodes.usage, "--file is empty");
   const madeAt = new Date();
   const collected = await collect({
     endpoints,
