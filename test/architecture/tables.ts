@@ -400,7 +400,10 @@ export const folders: readonly Folder[] = [
   { name: "operator/src/messages", imports: ["proto/src/program"] },
   { name: "operator/src/log.ts", imports: ["operator/src/messages", "proto/src/program"] },
   { name: "operator/src/version.ts", imports: [] },
-  { name: "operator/src/settings.ts", imports: ["operator/src/log.ts", "operator/src/version.ts"] },
+  {
+    name: "operator/src/settings.ts",
+    imports: ["operator/src/log.ts", "operator/src/version.ts", "proto/src/program"],
+  },
   {
     name: "operator/src/metrics",
     imports: [
