@@ -251,3 +251,35 @@ describe("if members share a client URL", () => {
     });
   });
 });
+
+describe("status says who holds the cluster version back", () => {
+  /** Each entry is the role, term and applied index of a member. Each member names itself as the holder. */
+  test.each<[string, string, Record<string, [Role, bigint, bigint]>]>([
+    [
+      "the leader, which alone knows removed and silent members",
+      "b",
+      { a: [Role.FOLLOWER, 2n, 9n], b: [Role.LEADER, 2n, 8n], c: [Role.FOLLOWER, 2n, 8n] },
+    ],
+    [
+      "a follower of a later term than that of a cut-off leader",
+      "b",
+      { a: [Role.LEADER, 1n, 5n], b: [Role.FOLLOWER, 2n, 9n] },
+    ],
+    [
+      "the member that has applied the most entries if none leads",
+      "a",
+      { a: [Role.FOLLOWER, 2n, 9n], b: [Role.FOLLOWER, 3n, 8n] },
+    ],
+  ])("by the reply of %s", async (_, expected, members) => {
+    const urls: string[] = [];
+    for (const [name, [role, term, appliedIndex]] of Object.entries(members)) {
+      const fake = await replicaOf(0xc1n);
+      const header = { ...fake.header(), memberId: BigInt(urls.length + 1), term };
+      const version = { clusterVersion: 1, clusterVersionHeldBackBy: [`reply of ${name}`] };
+      fake.hooks.maintenance!.status = () => ({ header, name, role, appliedIndex, ...version });
+      urls.push(fake.url);
+    }
+    const { stdout } = await runCli(["--endpoints", urls.join(","), "status", "--only"]);
+    expect(stdout).toContain(`Cluster version 1. Version 2 waits:\n  reply of ${expected}\n`);
+  });
+});

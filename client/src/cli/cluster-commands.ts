@@ -134,7 +134,10 @@ function statusJson({ endpoint, result, error }: EndpointResult<ReplicaStatus>):
   };
 }
 
-/** Uses the reply of the member that has applied the most entries. */
+/**
+ * Uses the reply of the leader: it raises the version, and only it knows the removed and silent members that it waits
+ * for. Without a current leader, uses the reply of the member that has applied the most entries.
+ */
 function clusterVersionText(all: readonly EndpointResult<ReplicaStatus>[]): string[] {
   const members = all.flatMap(({ result }) =>
     result === undefined || result.clusterVersion === 0 ? [] : [result],
@@ -142,7 +145,8 @@ function clusterVersionText(all: readonly EndpointResult<ReplicaStatus>[]): stri
   members.sort((a, b) => (a.appliedIndex < b.appliedIndex ? 1 : -1));
   const [newest] = members;
   if (newest === undefined) return [];
-  const { clusterVersion, clusterVersionHeldBackBy } = newest;
+  const leader = members.find(({ role, header }) => role === "leader" && header.term >= newest.header.term);
+  const { clusterVersion, clusterVersionHeldBackBy } = leader ?? newest;
   const holders = clusterVersionHeldBackBy.map((holder) => `\n  ${holder}`);
   const waits = holders.length === 0 ? "" : ` Version ${clusterVersion + 1} waits:${holders.join("")}`;
   return [`Cluster version ${clusterVersion}.${waits}`];
