@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { assembleReplica } from "./assemble-replica.ts";
-import { ClientUrlCheck } from "./client-url-check.ts";
 import type { Console } from "./console/console.ts";
 import { diagnose } from "./diagnose.ts";
 import type { FatalError } from "./errors.ts";
@@ -10,6 +9,7 @@ import type { ReplicaEvents } from "./events.ts";
 import { Audit } from "./guard/audit.ts";
 import { GuardedReplica } from "./guard/guarded-replica.ts";
 import { Identities } from "./guard/identities.ts";
+import { ListedUrlsCheck } from "./listed-urls-check.ts";
 import type { ListenAddress } from "./listen.ts";
 import { ProcessWatch, type Resources } from "./metrics/process-watch.ts";
 import { Metrics } from "./metrics.ts";
@@ -183,7 +183,7 @@ function createChecks(
   return [
     new ProblemWatch({ problems: () => api.problems(), clock, log }),
     new ShortageWatch({ resources, storeBytes: () => disk.report.usedBytes, clock, log }),
-    new ClientUrlCheck({ api, clock, log }),
+    new ListedUrlsCheck({ api, clock, log }),
   ];
 }
 

@@ -61,6 +61,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
       "replica.origin.wildcard",
       "replica.removed",
       "replica.reset",
+      "replica.peer.unlisted",
       "replica.url.unlisted",
       "storage.repaired",
       "store.lost",

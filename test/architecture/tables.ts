@@ -281,14 +281,14 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/stop-signals.ts", imports: [] },
   { name: "replica/src/assemble-replica.ts", imports: wired },
   { name: "replica/src/serve-console.ts", imports: wired },
-  { name: "replica/src/client-url-check.ts", imports: wired },
+  { name: "replica/src/listed-urls-check.ts", imports: wired },
   { name: "replica/src/diagnose.ts", imports: ["proto/src/words", "replica/src/metrics"], types: wired },
   {
     name: "replica/src/server.ts",
     imports: [
       ...wired,
       "replica/src/assemble-replica.ts",
-      "replica/src/client-url-check.ts",
+      "replica/src/listed-urls-check.ts",
       "replica/src/diagnose.ts",
       "replica/src/serve-console.ts",
     ],

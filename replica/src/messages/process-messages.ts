@@ -59,6 +59,19 @@ export const processMessages = defineMessages({
       "The name stands for loopback here. Debian and Ubuntu write such a line for the host's name into /etc/hosts.",
     action: "Change the setting or /etc/hosts, unless all callers of this port run on this machine.",
   },
+  "replica.peer.unlisted": {
+    level: "warn",
+    text: "--peer-advertise is {url}, but the list of members has {listedUrl}. Keep that address until the list has the new one. If the other members can reach the new one, run: {command}",
+    fields: {
+      url: "the value of the setting",
+      listedUrl: "the peer URL of this member in the list",
+      command: "the command that records the new URL",
+    },
+    meaning:
+      "The list keeps a member's old peer URL as long as the member answers there. If that address is given up while the members are stopped, they may not find each other.",
+    action:
+      "[Record the new address](../guide/standalone.md#new-addresses). A learner needs its vote first. If the listed URL is right, set `--peer-advertise` to it.",
+  },
   "replica.url.unlisted": {
     level: "warn",
     text: "--client-advertise is {url}, but the list of members sends clients to {listedUrl}. Unless that is intended, run: {command}",

@@ -1,3 +1,4 @@
+import { formatId } from "@rstore/proto/words/ids";
 import type { Logger } from "./log.ts";
 import type { Clock } from "./runtime/clock.ts";
 import type { ReplicaApi } from "./runtime/replica-api.ts";
@@ -7,24 +8,24 @@ const CHECK_EVERY_MS = 1000;
 /** The leader needs `movedPeerMs` to record a member that has moved, and longer after an election. */
 const LEADER_UPDATE_MS = 30_000;
 
-interface ClientUrlCheckParts {
+interface ListedUrlsCheckParts {
   readonly api: Pick<ReplicaApi, "identity" | "readiness" | "listMembers">;
   readonly clock: Pick<Clock, "nowMs" | "after">;
   readonly log: Logger;
 }
 
 /**
- * Warns once after the start if the list of members keeps another client URL than `--client-advertise`. The status
- * reports no problem for it, because the listed URL may be that of a proxy.
+ * Warns once after the start if the list of members keeps other URLs than `--client-advertise` and `--peer-advertise`. The
+ * status reports no problem for it, because a listed URL may be that of a proxy.
  */
-export class ClientUrlCheck {
-  readonly #parts: ClientUrlCheckParts;
+export class ListedUrlsCheck {
+  readonly #parts: ListedUrlsCheckParts;
   /** How long the ready member has waited for the leader to update its record. */
   #waitedMs = 0;
   #isStopped = false;
   #cancel: () => void = () => {};
 
-  constructor(parts: ClientUrlCheckParts) {
+  constructor(parts: ListedUrlsCheckParts) {
     this.#parts = parts;
   }
 
@@ -51,18 +52,27 @@ export class ClientUrlCheck {
     const { members } = await api.listMembers({ consistency: "serializable", minRevision: 0n, deadlineMs });
     const listed = members.find(({ id }) => id === own.memberId);
     if (listed === undefined) return false;
-    if (URL.parse(listed.clientUrl)?.origin === URL.parse(own.clientUrl)?.origin) return true;
+    const hasClientUrl = isSameOrigin(listed.clientUrl, own.clientUrl);
+    const hasPeerUrl = isSameOrigin(listed.peerUrl, own.peerUrl);
+    if (hasClientUrl && hasPeerUrl) return true;
     // The update is not certain: the leader keeps the record while the old peer URL still leads to the member.
     const mayBeUpdated = members.length === 1 || isOutdated(listed, own);
     this.#waitedMs += CHECK_EVERY_MS;
     if (mayBeUpdated && this.#waitedMs < LEADER_UPDATE_MS) return false;
-    // Without the flag, the command would give a learner a vote.
-    const learnerFlag = listed.kind === "learner" ? " --learner" : "";
-    log.record("replica.url.unlisted", {
-      url: own.clientUrl,
-      listedUrl: listed.clientUrl,
-      command: `rstore member add --peer-url ${own.peerUrl} --client-url ${own.clientUrl}${learnerFlag}`,
-    });
+    if (!hasPeerUrl) {
+      const command = `rstore move-leader ${formatId(own.memberId)}`;
+      log.record("replica.peer.unlisted", { url: own.peerUrl, listedUrl: listed.peerUrl, command });
+    }
+    if (!hasClientUrl) {
+      // Without the flag, the command would give a learner a vote.
+      const learnerFlag = listed.kind === "learner" ? " --learner" : "";
+      const command = `rstore member add --peer-url ${own.peerUrl} --client-url ${own.clientUrl}${learnerFlag}`;
+      log.record("replica.url.unlisted", { url: own.clientUrl, listedUrl: listed.clientUrl, command });
+    }
     return true;
   }
+}
+
+function isSameOrigin(one: string, other: string): boolean {
+  return URL.parse(one)?.origin === URL.parse(other)?.origin;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { ClientUrlCheck } from "./client-url-check.ts";
 import { ReplicaEvents } from "./events.ts";
+import { ListedUrlsCheck } from "./listed-urls-check.ts";
 import { ManualClock } from "./runtime/raft-loop-harness.ts";
 import type { MemberListing } from "./runtime/replica-api.ts";
 
@@ -12,6 +12,11 @@ const other: Listed = { ...record, id: 2n, name: "b", peerUrl: "http://b:4101", 
 const oldPort = { ...record, clientUrl: "http://a:4001" };
 const oldHost = { ...record, peerUrl: "http://old:4101", clientUrl: "http://old:2379" };
 const command = "rstore member add --peer-url http://a:4101 --client-url http://a:2379";
+const peerWarning = {
+  url: own.peerUrl,
+  listedUrl: oldHost.peerUrl,
+  command: "rstore move-leader 0000000000000001",
+};
 
 function startCheck(members: readonly Listed[]) {
   const state = { members, readiness: [] as string[] };
@@ -24,7 +29,7 @@ function startCheck(members: readonly Listed[]) {
   const warnings: unknown[] = [];
   const log = new ReplicaEvents({ level: "warn", write: (_, fields) => void warnings.push(fields) });
   const clock = new ManualClock();
-  new ClientUrlCheck({ api, clock, log }).start();
+  new ListedUrlsCheck({ api, clock, log }).start();
   return { state, clock, warnings };
 }
 
@@ -69,5 +74,11 @@ test.each([
 test("a member that has moved warns if the leader keeps its old record", async () => {
   const { clock, warnings } = startCheck([other, oldHost]);
   await clock.idle(30_000);
-  expect(warnings).toMatchObject([{ listedUrl: oldHost.clientUrl, command }]);
+  expect(warnings).toMatchObject([peerWarning, { listedUrl: oldHost.clientUrl, command }]);
+});
+
+test("a member that has only a new peer URL warns, too", async () => {
+  const { clock, warnings } = startCheck([other, { ...record, peerUrl: oldHost.peerUrl }]);
+  await clock.idle(30_000);
+  expect([warnings, clock.timers]).toMatchObject([[peerWarning], 0]);
 });
