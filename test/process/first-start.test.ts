@@ -16,7 +16,7 @@ it("a flag with a typographic dash is named, instead of the setting that is then
   }
 });
 
-it.each(["--leave", "--join=http://a.example:4101"])(
+it.each(["--leave", "--join=http://a.example:4101", "--help", "-V"])(
   "%s is not taken for a missing data directory",
   (flag) => {
     // The wrong level keeps a replica from starting if the check is missing.

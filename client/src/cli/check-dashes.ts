@@ -34,7 +34,7 @@ export function checkDashes(program: Command, argv: readonly string[]): void {
     if (command !== program && takesValue(command, word)) awaitsValue = word;
     const toRun = operands[1];
     if (!/^-./.test(word)) {
-      const inner = command.commands.find((one) => one.name() === word);
+      const inner = command.commands.find((one) => [one.name(), ...one.aliases()].includes(word));
       if (inner === undefined) operands.push(word);
       else command = inner;
     } else if (toRun !== undefined && runsCommand(command, words)) {

@@ -150,6 +150,9 @@ describe("keys", () => {
     ["export --prefix --serializable", "--prefix"],
     ["range --prefix --count", "--prefix"],
     ["range --prefix --limit=5", "--prefix"],
+    ["range --prefix --help", "--prefix"],
+    ["export --prefix -h", "--prefix"],
+    ["delete + --end --previous", "--end"],
   ])("an option is not taken for a missing value: %s", async (line, option) => {
     const words = line.split(" ");
     const [next] = words.at(-1)!.split("=");
@@ -159,6 +162,16 @@ describe("keys", () => {
       stderr: expect.stringContaining(`option '${option}' needs a value before ${next}\n`),
     });
   });
+
+  test.each(["export --prefix --encoding utf8", "lock --end locl --previous"])(
+    "a key after the alias of a command is not taken for a command: delete %s",
+    async (words) => {
+      expect(await rstore(at("delete", ...words.split(" ")))).toMatchObject({
+        code: 3,
+        stdout: expect.stringContaining("deleted 0 keys"),
+      });
+    },
+  );
 
   test.each(["--prefix=--count", "--prefix --co", "--prefix -o table --co"])(
     "a value may begin with dashes: %s",

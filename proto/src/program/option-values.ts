@@ -8,6 +8,9 @@ export interface Parser {
   error(message: string): never;
 }
 
+/** The parser does not list these among its options. */
+const helpOptions = ["--help", "-h"];
+
 /**
  * Refuses an option as the value of another, in a program without commands. In `--data-dir $EMPTY --leave`, the parser would take
  * `--leave` for the folder.
@@ -32,9 +35,11 @@ export function takesValue({ options }: Parser, word: string | undefined): word 
   );
 }
 
-/** Whether the word is a long option, with or without `=` and a value. */
+/** Whether the word is an option. A long one may have `=` and a value. */
 export function hasOption({ options }: Parser, word: string): boolean {
-  return options.some(({ long }) => long === nameOf(word));
+  return (
+    helpOptions.includes(word) || options.some(({ long, short }) => long === nameOf(word) || short === word)
+  );
 }
 
 function nameOf(word: string): string {
