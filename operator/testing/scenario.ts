@@ -58,6 +58,8 @@ export interface SlotScenario {
   readonly readinessObstacle?: string;
   /** The process restores a backup first. */
   readonly restores?: boolean;
+  /** As `Replica.detail`. */
+  readonly detail?: string;
   readonly hash?: string;
   /** Seconds ago; absent: long ago. */
   readonly made?: number;
@@ -212,7 +214,7 @@ function claimFrom(
 }
 
 function replicaFrom(
-  { replica = "", ready, readinessObstacle, hash, restores }: SlotScenario,
+  { replica = "", ready, readinessObstacle, hash, restores, detail }: SlotScenario,
   index: number,
   report: Report,
   current: string,
@@ -227,6 +229,7 @@ function replicaFrom(
     deleting: replica.startsWith("deleting"),
     templateHash: hash ?? current,
     ...(restores === undefined ? {} : { restores }),
+    ...(detail === undefined ? {} : { detail }),
     ...(isWaiting ? { waiting: waiting as NonNullable<Replica["waiting"]> } : {}),
   };
 }

@@ -50,6 +50,7 @@ const slot: Fields<SlotScenario> = {
   hash: true,
   made: true,
   warning: true,
+  detail: true,
   node: true,
   on: true,
 };

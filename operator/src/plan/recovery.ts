@@ -9,7 +9,7 @@ import { type Finding, mergeOutcomes, type Outcome, progress, trouble } from "./
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
-import { describeSlots, startSlots } from "./slots.ts";
+import { describeSlots, restoreFailureNote, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   hasLostDirectory,
@@ -265,7 +265,7 @@ function continueRecovery(view: View, recovery: RecoveryStatus): Outcome {
 function recoverDisk(view: View, slot: Slot | undefined, index: number): Outcome {
   const replica = slot?.replica;
   if (replica === undefined || replica.deleting || replica.restores === true) {
-    const message = `the disk in ${describeSlots(view, [index])} is being recovered`;
+    const message = `the disk in slot ${index} is being recovered${restoreFailureNote(slot)}`;
     const waiting = replica?.waiting ?? "Starting";
     if (waiting === "Starting") return { findings: [recovering(message)] };
     return { findings: [recovering(message), trouble(`Pod${waiting}`, message)] };

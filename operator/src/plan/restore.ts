@@ -1,6 +1,6 @@
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import { type Finding, type Outcome, progress } from "./outcome.ts";
-import { describeWaiting } from "./slots.ts";
+import { restoreFailureNote } from "./slots.ts";
 import type { View } from "./view.ts";
 
 /**
@@ -29,9 +29,7 @@ export function planRestore(view: View): Outcome {
   if (spec.restores !== true && replica.restores === undefined) return {};
   if (slot?.report.kind !== "silent" && slot?.report.kind !== "blank") return {};
   if (replica.restores === true || replica.deleting) {
-    const waiting = describeWaiting(slot) ?? replica.detail;
-    const why = waiting === undefined || waiting === "Starting" ? "" : `: ${waiting}`;
-    return { findings: [restoring(`the backup is being restored in slot 0${why}`)] };
+    return { findings: [restoring(`the backup is being restored in slot 0${restoreFailureNote(slot)}`)] };
   }
   const reason =
     spec.restores === true

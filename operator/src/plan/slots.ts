@@ -75,6 +75,12 @@ export function listSlots(slots: readonly (number | string)[]): string {
   return `${slots.length === 1 ? "slot" : "slots"} ${slots.join(", ")}`;
 }
 
+/** For a process that restores or recovers a disk: `: ` and why it does not run or why its last attempt failed, if either applies. */
+export function restoreFailureNote(slot: Slot | undefined): string {
+  const failure = describeWaiting(slot) ?? slot?.replica?.detail;
+  return failure === undefined || failure === "Starting" ? "" : `: ${failure}`;
+}
+
 /** Why the process does not run, if known. */
 export function describeWaiting(slot: Slot | undefined): string | undefined {
   if (slot === undefined) return undefined;

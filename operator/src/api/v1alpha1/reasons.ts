@@ -52,7 +52,7 @@ const progressing = {
     meaning:
       "The majority is lost for good, and a person has confirmed the plan in `status.recovery`. A new cluster begins with the disk that is left, and then gets its other members.",
     action:
-      "If it lasts: the message names the slot that it waits for. `kubectl logs example-0 -c restore` has the reason if the disk in slot 0 can't be recovered.",
+      "If it lasts: the message names the slot that it waits for, and why the last attempt failed. For slot 0, `kubectl logs example-0 -c restore` has all messages.",
   },
   Adopting: {
     meaning:

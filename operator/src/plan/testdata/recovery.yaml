@@ -284,7 +284,7 @@ given:
 steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0 (Starting), 1, 2"
-  Progressing: "True Recovering: the disk in slot 0 (Starting) is being recovered"
+  Progressing: "True Recovering: the disk in slot 0 is being recovered"
   Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slots 0 (Starting), 1, 2"
 ---
 title: "a recovery that fails is reported"
@@ -298,8 +298,22 @@ given:
 steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0 (CrashLoop), 1, 2"
-  Progressing: "True Recovering: the disk in slot 0 (CrashLoop) is being recovered"
-  Degraded: "True PodCrashLoop: the disk in slot 0 (CrashLoop) is being recovered"
+  Progressing: "True Recovering: the disk in slot 0 is being recovered: CrashLoop"
+  Degraded: "True PodCrashLoop: the disk in slot 0 is being recovered: CrashLoop"
+---
+title: "a recovery that runs again says why its last attempt failed"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ], recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots:
+    - { says: silent 60, restores: true, detail: "the last attempt failed: it ended with exit code 1" }
+    - { says: blank b2 }
+    - { says: blank c2 }
+steps: []
+conditions:
+  Available: "False NoQuorum: 2 of 3 voters are down or know no leader: slots 1, 2"
+  Progressing: "True Recovering: the disk in slot 0 is being recovered: the last attempt failed: it ended with exit code 1"
+  Degraded: "True NoQuorum: 2 of 3 voters are down or know no leader: slots 1, 2"
 ---
 title: "the chosen disk is lost, too: the plan is given up"
 given:
@@ -436,7 +450,7 @@ given:
 steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slots 0 (Starting), 1, 2"
-  Progressing: "True Recovering: the disk in slot 0 (Starting) is being recovered"
+  Progressing: "True Recovering: the disk in slot 0 is being recovered"
   Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
 ---
 title: "the node of another disk that is left is unreachable: it is reported"
