@@ -202,6 +202,18 @@ test.each([
   expect(await contents()).toEqual({ a: "1", b: "1", c: "1" });
 });
 
+test.each([
+  ["SIGINT", "Next: start the programs"],
+  ["SIGTERM", "Next: if programs have written to etcd after this revision"],
+] as const)("after %s, the import says: %s", async (signal, advice) => {
+  from.put("a", "1");
+  let reads = 0;
+  from.onRange = ({ revision }) => {
+    if (revision > 0n && ++reads === 1) process.emit(signal, signal);
+  };
+  expect(await run("--follow")).toMatchObject({ code: 0, stdout: expect.stringContaining(advice) });
+});
+
 test("an import does not tell programs to use a loopback address, such as that of a pod", async () => {
   from.put("a", "1");
   const stdout = expect.stringContaining("start the programs with the address of rstore instead of etcd");

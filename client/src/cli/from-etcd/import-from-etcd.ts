@@ -98,8 +98,8 @@ class EtcdImport {
   readonly #total: Counts & { followed: number } = { keys: 0, written: 0, deleted: 0, followed: 0 };
   /** The revision of etcd at which the import ends; undefined: not known yet. */
   #until: bigint | undefined;
-  /** A signal has declared that the programs of etcd are stopped. */
-  #isSignalled = false;
+  /** The signal that has set the last revision to import. */
+  #endingSignal: NodeJS.Signals | undefined;
   #hasWarnedOfCorruption = false;
   /** The leases of the keys that the last comparison found on both sides. */
   #comparedLeases: ReadonlySet<bigint> = new Set();
@@ -305,7 +305,7 @@ class EtcdImport {
           (revision) => {
             // Changes after --until-revision are unwanted, such as a deletion by mistake.
             if (this.#until !== undefined && this.#until < revision) return;
-            this.#isSignalled = true;
+            this.#endingSignal = signal;
             this.#until = revision;
           },
           (error: unknown) => {
@@ -333,7 +333,7 @@ class EtcdImport {
       if (hadLost || leases.takeLost()) context.progress(texts.lostLeaseHint);
       throw new AdvisedError(exitCodes.error, texts.differenceError(revision, different));
     }
-    if (this.#isSignalled) await this.#checkProgramsStopped(revision);
+    if (this.#endingSignal !== undefined) await this.#checkProgramsStopped(revision);
     await this.#reorder(queues);
     if (expired.count > 0) context.progress(texts.expiredNote(expired));
     if (kept.count > 0) context.progress(texts.keptNote(kept, options));
@@ -357,7 +357,8 @@ class EtcdImport {
     const outcome = {
       revision,
       keys: this.#total.keys,
-      isSignalled: this.#isSignalled,
+      // SIGTERM also comes from a drain or a shutdown, while the programs go on.
+      areProgramsStopped: this.#endingSignal === "SIGINT",
       leaseMs: leases.ttlLeastMs,
     };
     await context.print({ revision, ...this.#total }, () =>

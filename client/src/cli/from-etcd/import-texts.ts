@@ -110,18 +110,18 @@ export function endedLeasesWarning(revision: bigint, ended: number): string {
 interface Outcome {
   readonly revision: bigint;
   readonly keys: number;
-  /** A signal has declared that the programs of etcd are stopped. */
-  readonly isSignalled: boolean;
+  /** A person has declared by Ctrl-C that the programs of etcd are stopped. */
+  readonly areProgramsStopped: boolean;
   /** The shortest TTL of the copied leases; undefined if there are none. */
   readonly leaseMs: number | undefined;
 }
 
 export function result(outcome: Outcome, options: Selection, endpoints: readonly string[]): string {
-  const { revision, keys, isSignalled, leaseMs } = outcome;
+  const { revision, keys, areProgramsStopped, leaseMs } = outcome;
   const switchAdvice = `start the programs with ${addressText(endpoints)} instead of etcd. Do not import again after that: etcd lacks what they write.`;
   return [
     `etcd and rstore have the same ${keys === 1 ? "key" : `${numberText(keys)} keys`} at revision ${revision} of etcd`,
-    isSignalled ? `Next: ${switchAdvice}` : `Next: ${followAdvice(options)} Otherwise ${switchAdvice}`,
+    areProgramsStopped ? `Next: ${switchAdvice}` : `Next: ${followAdvice(options)} Otherwise ${switchAdvice}`,
     ...(leaseMs === undefined
       ? []
       : [
