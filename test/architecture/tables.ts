@@ -281,7 +281,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/stop-signals.ts", imports: [] },
   { name: "replica/src/assemble-replica.ts", imports: wired },
   { name: "replica/src/serve-console.ts", imports: wired },
-  { name: "replica/src/listed-urls-check.ts", imports: wired },
+  { name: "replica/src/listed-urls-check.ts", imports: [...wired, "proto/src/words"] },
   { name: "replica/src/diagnose.ts", imports: ["proto/src/words", "replica/src/metrics"], types: wired },
   {
     name: "replica/src/server.ts",

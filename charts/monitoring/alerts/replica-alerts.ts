@@ -271,7 +271,7 @@ function certificateExpires(timing: Timing): Alert {
     fires: [
       { series: daysLeft(20, 90, "members"), ...firing("members", "19d 23h 30m 0s") },
       { series: daysLeft(11, 45, "clients"), ...firing("clients", "10d 23h 30m 0s") },
-      // Replicas of earlier versions don't report the lifetime.
+      // Without the lifetime, as when a scrape configuration drops it, the limit of 21 days applies.
       { series: series(expiry, 20, "members"), ...firing("members", "19d 23h 30m 0s") },
     ],
     quiet: [

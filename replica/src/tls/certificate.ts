@@ -21,7 +21,7 @@ export interface Certificate {
   readonly startsMs: number;
   /** The end of the certificate, or of one of its authorities if that is earlier. */
   readonly endsMs: number;
-  /** For how long the certificate or authority that ends first is valid, from its start. */
+  /** The whole period of validity of the certificate or authority that ends first. */
   readonly lifeMs: number;
   /** The subject of the authority that ends before the certificate, or with it. */
   readonly endingAuthority: string | undefined;

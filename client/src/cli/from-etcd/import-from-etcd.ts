@@ -98,7 +98,7 @@ class EtcdImport {
   readonly #total: Counts & { followed: number } = { keys: 0, written: 0, deleted: 0, followed: 0 };
   /** The revision of etcd at which the import ends; undefined: not known yet. */
   #until: bigint | undefined;
-  /** The signal that has set the last revision to import. */
+  /** The signal that ends the import. */
   #endingSignal: NodeJS.Signals | undefined;
   #hasWarnedOfCorruption = false;
   /** The leases of the keys that the last comparison found on both sides. */
