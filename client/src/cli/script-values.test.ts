@@ -57,8 +57,10 @@ test.each([
   "member add --peer-url http://127.0.0.1:1 --name --learner",
   "certificates a.example --folder --admin alice",
   "certificates --admin --client",
-])("an option is not taken for a missing value: %s", async (words) => {
-  expect(await refusal(words.split(" "))).toContain("The value is missing");
+])("an option is not taken for a missing value, even if it is misspelt: %s", async (words) => {
+  expect(await refusal(words.split(" "))).toContain("needs a value before");
+  const misspelt = words.replace(/ (--[\w-]+ --[\w-]+)/, " $1x");
+  expect(await refusal(misspelt.split(" "))).toContain("The value is missing");
 });
 
 test.each(["-", "~/backups"])("%s does not become a folder for backups", async (place) => {

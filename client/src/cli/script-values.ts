@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "commander";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-/** Parses the value of an option. In `--name $EMPTY --learner`, the parser would take `--learner` for the name. */
+/** Parses a new name or folder. `checkDashes` refuses known options in its place, and this also refuses misspelt ones. */
 export function valueFrom(text: string): string {
   if (text.startsWith("--")) throw new InvalidArgumentError("The value is missing before this option.");
   return text;
