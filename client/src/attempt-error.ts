@@ -49,10 +49,13 @@ export function attemptErrorFrom(error: unknown): AttemptError {
 }
 
 /**
- * The error for a login that timed out. The call that waited for the login was not sent. With `waitsForSecret`, the
- * application is the cause, and no replica has got the login.
+ * The error for a login that timed out. The call that waited for the login was not sent. If the application's function
+ * has not returned the password or the token yet, the message says so.
  */
-export function lateLogin(problem: string, waitsForSecret = false): AttemptError {
+export function lateLogin(
+  { waitsForSecret }: { readonly waitsForSecret?: boolean },
+  problem = "the login did not end in time",
+): AttemptError {
   const message = waitsForSecret
     ? `${problem}: the function for the password or the token has not returned`
     : problem;

@@ -98,10 +98,8 @@ function isOfCertificate(error: unknown): boolean {
 /** A login may wait for a majority of the members, so it can be late at a replica that is connected. */
 function lateError(late: readonly Contender[]): AttemptError {
   const connected = late.find(({ connection }) => connection.waitsForLogin);
-  if (connected !== undefined) {
-    const { url, connection } = connected;
-    return lateLogin(`the login at ${url} did not end in time`, connection.waitsForSecret);
-  }
+  if (connected !== undefined)
+    return lateLogin(connected.connection, `the login at ${connected.url} did not end in time`);
   const message = `no connection to ${late.map(({ url }) => url).join(", ")} in time`;
   const facts = { subject: connectionSubject };
   return new AttemptError("deadline-exceeded", message, { applied: "no", facts });

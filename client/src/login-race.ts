@@ -39,7 +39,7 @@ export class LoginRace {
   constructor(logIn: Promise<LogIn>, onLogin: (login: Login) => void) {
     this.#onLogin = onLogin;
     this.#deadline = backgroundTimer(raceMaxMs, () => {
-      this.#reject(lateLogin(`the login did not end within ${raceMaxMs} ms`, this.waitsForSecret));
+      this.#reject(lateLogin(this, `the login did not end within ${raceMaxMs} ms`));
     });
     logIn.then(
       (known) => {

@@ -228,7 +228,7 @@ class IdentifiedConnection implements ReplicaConnection {
   #logIn(channel: Channel, timeoutMs: number): Promise<Login> {
     const { promise, resolve, reject } = Promise.withResolvers<Login>();
     const timer = setTimeout(() => {
-      reject(lateLogin("the login did not end in time", this.waitsForSecret));
+      reject(lateLogin(this));
     }, timeoutMs);
     this.#logins.get(this.#connection, async () => channel).then(resolve, reject);
     return promise.finally(() => clearTimeout(timer));

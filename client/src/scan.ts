@@ -53,7 +53,7 @@ export function scanRange(
     // The stream broke after the last key of the range.
     if (hasRead && mapKeyFrom(range.key) === mapKeyFrom(range.rangeEnd)) return;
     const silent = (): AttemptError => {
-      if (attempt.endpoint.connection.waitsForSecret) return lateLogin("the login did not end in time", true);
+      if (attempt.endpoint.connection.waitsForSecret) return lateLogin(attempt.endpoint.connection);
       // On a slow network, no message might ever arrive in time.
       silenceMaxMs *= 2;
       const message = `${attempt.endpoint.url} sends nothing`;

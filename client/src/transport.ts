@@ -65,7 +65,7 @@ export interface ReplicaConnection {
   readonly ready: Channel | undefined;
   /** Whether the replica is connected, and calls still wait for the login. */
   readonly waitsForLogin?: boolean;
-  /** Whether a login waits for the application's function for the password or the token. */
+  /** True while the function in `auth.password` or `auth.token` has been called and has not returned. */
   readonly waitsForSecret?: boolean;
   /** Returns a channel that answers. Rejects with an AttemptError. */
   open(): Promise<Channel>;

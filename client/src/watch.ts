@@ -341,7 +341,7 @@ function endOf({ error }: Extract<WatchResponse["response"], { case: "ended" }>[
 }
 
 function silent({ url, connection }: Endpoint, hasAnswered: boolean): AttemptError {
-  if (!hasAnswered && connection.waitsForSecret) return lateLogin("the login did not end in time", true);
+  if (!hasAnswered && connection.waitsForSecret) return lateLogin(connection);
   const cause = hasAnswered
     ? "it may be cut off from changes, or a majority may be down"
     : "it may hang or be cut off, a proxy may buffer its responses, or no connection to it may be free";

@@ -77,7 +77,7 @@ test("a member that has moved warns if the leader keeps its old record", async (
   expect(warnings).toMatchObject([peerWarning, { listedUrl: oldHost.clientUrl, command }]);
 });
 
-test("a member that has only a new peer URL warns, too", async () => {
+test("a member warns if the list has its client URL but an old peer URL", async () => {
   const { clock, warnings } = startCheck([other, { ...record, peerUrl: oldHost.peerUrl }]);
   await clock.idle(30_000);
   expect([warnings, clock.timers]).toMatchObject([[peerWarning], 0]);

@@ -15,8 +15,8 @@ interface ListedUrlsCheckParts {
 }
 
 /**
- * Warns once after the start if the list of members keeps other URLs than `--client-advertise` and `--peer-advertise`. The
- * status reports no problem for it, because a listed URL may be that of a proxy.
+ * Warns once after the start if the list of members keeps other URLs than `--client-advertise` and `--peer-advertise`. This
+ * is only a log line and no problem in the status, because the list may name a proxy on purpose.
  */
 export class ListedUrlsCheck {
   readonly #parts: ListedUrlsCheckParts;

@@ -135,8 +135,8 @@ function statusJson({ endpoint, result, error }: EndpointResult<ReplicaStatus>):
 }
 
 /**
- * Uses the reply of the leader: it raises the version, and only it knows the removed and silent members that it waits
- * for. Without a current leader, uses the reply of the member that has applied the most entries.
+ * Only the leader knows all members that hold the cluster version back, so its reply is used. If no current leader has
+ * answered, the reply of the member that has applied the most entries is used.
  */
 function clusterVersionText(all: readonly EndpointResult<ReplicaStatus>[]): string[] {
   const members = all.flatMap(({ result }) =>

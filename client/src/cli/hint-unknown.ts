@@ -35,7 +35,7 @@ export function hintRange(message: string): string {
   return message.replace(/^(error: unknown option '--prefix')/, "$1\n(Did you mean rstore range --prefix?)");
 }
 
-/** `del`, `watch` and etcdctl take the prefix as their argument. */
+/** Users write `range users/ --prefix`, because `del`, `watch` and etcdctl take a prefix in that order. */
 export function hintPrefix(message: string): string {
   const hint = "(the prefix follows the option, as in: rstore range --prefix users/)";
   return message.startsWith("error: option '--prefix") ? `${message}${hint}\n` : message;

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "commander";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-/** Parses a new name or folder. `checkDashes` refuses known options in its place, and this also refuses misspelt ones. */
+/** Refuses a name or a folder that begins with `--`. It is probably a misspelt option, as in `--name $EMPTY --lerner`. */
 export function valueFrom(text: string): string {
   if (text.startsWith("--")) throw new InvalidArgumentError("The value is missing before this option.");
   return text;

@@ -75,7 +75,7 @@ export function listSlots(slots: readonly (number | string)[]): string {
   return `${slots.length === 1 ? "slot" : "slots"} ${slots.join(", ")}`;
 }
 
-/** For a process that restores or recovers a disk: `: ` and why it does not run or why its last attempt failed, if either applies. */
+/** The end of a message about a restore or a recovery, such as `: CrashLoop`. Empty unless the process is stuck or has failed. */
 export function restoreFailureNote(slot: Slot | undefined): string {
   const failure = describeWaiting(slot) ?? slot?.replica?.detail;
   return failure === undefined || failure === "Starting" ? "" : `: ${failure}`;

@@ -39,7 +39,7 @@ export function secretAsPath(path: string, cwd = "."): string | undefined {
   return `the value is ${what}, not the path of a file: write it to a file, and give the path`;
 }
 
-/** Explains why the file of an option could not be read. For an empty path, the cause is about the current folder. */
+/** Explains why the file of an option could not be read. An empty path would otherwise be reported as `EISDIR`. */
 export function unreadFile(path: string, cause: unknown, cwd = "."): string {
   if (path === "") return "the value is empty: give the path of a file";
   return secretAsPath(path, cwd) ?? (cause as Error).message;

@@ -24,7 +24,7 @@ export function checkOptionValues(program: Parser, argv: readonly string[]): voi
 
 /** Refuses an option of `parser` as the value of `option`. */
 export function checkOptionValue(parser: Parser, option: string, word: string): void {
-  // What follows the name can be a password.
+  // The message leaves out the text after `=`, which can be a password.
   if (hasOption(parser, word)) parser.error(`error: option '${option}' needs a value before ${nameOf(word)}`);
 }
 
@@ -35,7 +35,7 @@ export function takesValue({ options }: Parser, word: string | undefined): word 
   );
 }
 
-/** Whether the word is an option. A long one may have `=` and a value. */
+/** Whether the word names an option of the parser, such as `-o`, `--limit` or `--limit=5`. */
 export function hasOption({ options }: Parser, word: string): boolean {
   return (
     helpOptions.includes(word) || options.some(({ long, short }) => long === nameOf(word) || short === word)

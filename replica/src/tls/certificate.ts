@@ -21,9 +21,9 @@ export interface Certificate {
   readonly startsMs: number;
   /** The end of the certificate, or of one of its authorities if that is earlier. */
   readonly endsMs: number;
-  /** The whole period of validity of the certificate or authority that ends first. */
+  /** The time from start to end of this certificate. With an `endingAuthority`, it is that authority's time instead. */
   readonly lifeMs: number;
-  /** The subject of the authority that ends before the certificate, or with it. */
+  /** The name of an authority in the chain that expires no later than this certificate. */
   readonly endingAuthority: string | undefined;
 }
 

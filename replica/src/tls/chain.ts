@@ -3,8 +3,8 @@ import { certificatesIn } from "@rstore/proto/program/pem-files";
 
 /**
  * The certificate that ends first among `own` and its authorities in these PEM files. Callers refuse `own` from then on. Of
- * several chains, such as those of a renewed authority, the one that lasts longest counts. If an authority ends at the same
- * time, it is the result: issuers cut certificates off at their own end, so a renewal would not help.
+ * several chains, such as those of a renewed authority, the one that lasts longest counts. If `own` and an authority end
+ * together, the authority is returned. Issuers shorten certificates to their own end, so renewing `own` would not help.
  */
 export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509Certificate {
   const texts = pems.flatMap(certificatesIn);

@@ -357,7 +357,7 @@ class EtcdImport {
     const outcome = {
       revision,
       keys: this.#total.keys,
-      // SIGTERM also comes from a drain or a shutdown, while the programs go on.
+      // A drain or a shutdown sends SIGTERM even if programs still write to etcd.
       areProgramsStopped: this.#endingSignal === "SIGINT",
       leaseMs: leases.ttlLeastMs,
     };

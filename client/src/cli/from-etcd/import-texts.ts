@@ -110,7 +110,7 @@ export function endedLeasesWarning(revision: bigint, ended: number): string {
 interface Outcome {
   readonly revision: bigint;
   readonly keys: number;
-  /** A person has declared by Ctrl-C that the programs of etcd are stopped. */
+  /** True after Ctrl-C, which the guide says to press only when no program writes to etcd any more. */
   readonly areProgramsStopped: boolean;
   /** The shortest TTL of the copied leases; undefined if there are none. */
   readonly leaseMs: number | undefined;

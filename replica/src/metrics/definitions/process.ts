@@ -1,6 +1,8 @@
 import type { CountedDefinition, ScrapedDefinition } from "@rstore/proto/program/metric-definition";
 import type { ProcessReading } from "../reading.ts";
 
+const byPort = { port: ["clients", "members", "metrics"] } as const;
+
 export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
   {
     name: "rstore_build_info",
@@ -37,7 +39,7 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
     name: "rstore_tls_certificate_expiry_timestamp_seconds",
     help: "End of the validity of the TLS certificate in use, or of its authority if that is earlier, in seconds since 1970, by port; absent for ports without TLS.",
     type: "gauge",
-    labels: { port: ["clients", "members", "metrics"] },
+    labels: byPort,
     read: ({ certificates }) =>
       certificates.map(({ port, endsMs }) => ({ labels: { port }, value: endsMs / 1000 })),
   },
@@ -45,7 +47,7 @@ export const processScraped: readonly ScrapedDefinition<ProcessReading>[] = [
     name: "rstore_tls_certificate_lifetime_seconds",
     help: "Length of the validity of the TLS certificate in use, or of its authority if that ends first, by port; absent for ports without TLS.",
     type: "gauge",
-    labels: { port: ["clients", "members", "metrics"] },
+    labels: byPort,
     read: ({ certificates }) =>
       certificates.map(({ port, lifeMs }) => ({ labels: { port }, value: lifeMs / 1000 })),
   },
