@@ -280,10 +280,20 @@ it("certificates stay, and the status says why, until the authority of the spec 
   expect(status()?.conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
     status: "True",
     reason: "AuthorityUnusable",
-    message: expect.stringContaining("there is no Secret company"),
+    message: expect.stringMatching(/keeps its earlier authority.*there is no Secret company/),
   });
   expect(secrets()).toEqual(before);
   expect(JSON.stringify(read("StatefulSet"))).toContain('"RSTORE_CLIENT_TLS","value":"required"');
+});
+
+it("the status of a new store says that it gets no certificates without the authority of its spec", async () => {
+  const { status, turn } = await createWorld({
+    spec: { tls: { members: "Required", clients: "Required", authority: { secretName: "company" } } },
+  });
+  await turn();
+  expect(status()?.conditions?.find(({ type }) => type === "Degraded")?.message).toBe(
+    "the store gets no certificates, because spec.tls.authority can't be used: there is no Secret company",
+  );
 });
 
 it("a conflict ends the reconcile before its other steps", async () => {

@@ -84,8 +84,9 @@ export async function secureStore(
   memory.securedMs = isSecured ? nowMs : Number.NEGATIVE_INFINITY;
   const modeOf = (port: keyof typeof tlsVariables, wanted: TlsMode, problem: Finding | undefined): TlsMode =>
     problem === undefined || present === undefined ? wanted : tlsModeOf(present, port);
-  const findings = [members, clients, issuer, isChanging ? changing : undefined].flatMap(
-    (finding) => finding ?? [],
+  const hasAuthority = [obstacle, server].every((problem) => problem?.reason !== "AuthorityUnusable");
+  const findings = [members, clients, issuer, isChanging ? changing : undefined].flatMap((finding) =>
+    finding === undefined ? [] : withEffectOnCertificates(finding, hasAuthority),
   );
   return {
     // The pods of a new store wait for their certificates: it never begins with open ports.
@@ -108,6 +109,13 @@ function withEffectOnClients(finding: Finding, wanted: Store, served: Store): Fi
     secretOf(wanted) === secretOf(served)
       ? "new connections of clients can fail"
       : "the client port stays as it is";
+  return { ...finding, message: `${effect}, because ${finding.message}` };
+}
+
+/** @param hasAuthority the store has an earlier authority that has not expired */
+function withEffectOnCertificates(finding: Finding, hasAuthority: boolean): Finding {
+  if (finding.reason !== "AuthorityUnusable") return finding;
+  const effect = hasAuthority ? "the store keeps its earlier authority" : "the store gets no certificates";
   return { ...finding, message: `${effect}, because ${finding.message}` };
 }
 
@@ -153,7 +161,7 @@ async function kept(
       return { level: "trouble", reason: "CertificatesNotKept", message };
     }
     if (error instanceof AuthorityError) {
-      const message = `the authority in spec.tls.authority can't issue certificates, and the store keeps those that it has: ${error.message}`;
+      const message = `spec.tls.authority can't be used: ${error.message}`;
       return { level: "trouble", reason: "AuthorityUnusable", message };
     }
     if (!(error instanceof ServerCertificateError)) throw error;
