@@ -1,7 +1,7 @@
 import { DiagnosticsService } from "@rstore/proto/rstore/v1/diagnostics";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
-import { callablePeerUrl, peerPortError } from "./peer-url.ts";
+import { callablePeerUrl, peerPortError, pickPeerPort } from "./peer-url.ts";
 import type { TlsOptions } from "./types.ts";
 import { callUnary } from "./unary.ts";
 
@@ -19,12 +19,13 @@ export async function diagnose(
 ): Promise<readonly DiagnosticDocument[]> {
   const url = await callablePeerUrl(peerUrl, tls, timeoutMs);
   const endpoints = new Endpoints([url], connectWith(tls === undefined ? {} : { tls }));
+  const pick = pickPeerPort(endpoints, peerUrl, url);
   try {
     const { documents } = await callUnary(
       endpoints,
       DiagnosticsService.method.diagnose,
       {},
-      { write: false, timeoutMs, pick: () => endpoints.at(url), only: true, header: () => undefined },
+      { write: false, timeoutMs, pick, only: true, header: () => undefined },
     );
     return documents.map(({ name, content }) => ({ name, content }));
   } catch (error) {

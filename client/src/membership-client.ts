@@ -3,7 +3,7 @@ import { MemberKind as WireMemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
-import { callablePeerUrl, normalPeerUrl, peerPortError, requiresTls } from "./peer-url.ts";
+import { callablePeerUrl, normalPeerUrl, peerPortError, pickPeerPort, requiresTls } from "./peer-url.ts";
 import type { CallOptions, TlsOptions } from "./types.ts";
 import { callUnary, type UnaryOptions } from "./unary.ts";
 
@@ -41,14 +41,21 @@ const defaultTimeoutMs = 5_000;
 export class MembershipClient {
   readonly peerUrl: string;
   readonly #endpoints: Endpoints;
+  readonly #pick: UnaryOptions<DescMessage>["pick"];
   readonly #timeoutMs: number;
 
-  constructor(peerUrl: string, { timeoutMs, tls, connectTimeoutMs }: PeerCallOptions = {}) {
+  /** For `givenUrl` see {@link pickPeerPort}. */
+  constructor(
+    peerUrl: string,
+    { timeoutMs, tls, connectTimeoutMs }: PeerCallOptions = {},
+    givenUrl = peerUrl,
+  ) {
     this.peerUrl = normalPeerUrl(peerUrl);
     this.#endpoints = new Endpoints(
       [this.peerUrl],
       connectWith({ ...(tls && { tls }), ...(connectTimeoutMs && { connectTimeoutMs }) }),
     );
+    this.#pick = pickPeerPort(this.#endpoints, givenUrl, this.peerUrl);
     this.#timeoutMs = timeoutMs ?? defaultTimeoutMs;
   }
 
@@ -142,7 +149,7 @@ export class MembershipClient {
       ...options,
       write,
       unknownAdvice: "it may still be done: look at the members before you repeat it",
-      pick: () => this.#endpoints.at(this.peerUrl),
+      pick: this.#pick,
       only: true,
       header: () => undefined,
     });
@@ -163,7 +170,7 @@ export async function withMembershipClient<T>(
 ): Promise<T> {
   const { timeoutMs = defaultTimeoutMs, tls } = options;
   const url = await callablePeerUrl(peerUrl, tls, timeoutMs);
-  const client = new MembershipClient(url, options);
+  const client = new MembershipClient(url, options, peerUrl);
   try {
     if (tls === undefined) await expectPlainPort(client, timeoutMs);
     return await call(client);

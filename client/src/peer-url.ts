@@ -1,4 +1,6 @@
 import { probeTls } from "@rstore/proto/http2/probe-tls";
+import type { AttemptError } from "./attempt-error.ts";
+import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { isConnectionError, peerPortSubject, RstoreError } from "./errors.ts";
 import { timerMaxMs } from "./long-timer.ts";
 import { maskedAddress } from "./masked-address.ts";
@@ -26,6 +28,22 @@ export async function callablePeerUrl(
   const options = tls as Parameters<typeof probeTls>[1];
   const isPlain = (await probeTls(url, options, Math.min(timeoutMs, timerMaxMs))) === "plain";
   return isPlain ? url : url.replace(/^http:/, "https:");
+}
+
+/**
+ * Chooses the endpoint for each attempt at a peer port. {@link callablePeerUrl} assumes TLS for a port that does not
+ * answer yet. If that port then answers without TLS, the further attempts use the URL as it was given.
+ */
+export function pickPeerPort(
+  endpoints: Endpoints,
+  givenUrl: string,
+  callableUrl: string,
+): (nowMs: number, lastError?: AttemptError) => Endpoint {
+  let url = callableUrl;
+  return (_nowMs, lastError) => {
+    if (lastError?.message.includes("does not speak TLS")) url = givenUrl;
+    return endpoints.at(url);
+  };
 }
 
 /** Whether a peer port has refused a plain connection, or a caller without a certificate. */

@@ -31,7 +31,8 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly isUrgent?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  readonly pick: (nowMs: number) => Endpoint;
+  /** Chooses the endpoint of each attempt. `lastError` is that of the attempt before. */
+  readonly pick: (nowMs: number, lastError?: AttemptError) => Endpoint;
   /** Only the chosen endpoint can answer. */
   readonly only?: boolean;
   /** This endpoint does not get the call when the chosen one connects slowly. */
@@ -96,6 +97,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   const isAllowed = (other: Endpoint): boolean => options.only !== true && other !== options.except;
   let doubtful = false;
   let earlierError: AttemptError | undefined;
+  let lastError: AttemptError | undefined;
   /** Why a member was not ready for a read. It says more than a timeout of the next attempt there. */
   let refusal: { readonly endpoint: Endpoint | undefined; readonly error: AttemptError } | undefined;
   for (let attempts = 1; ; attempts++) {
@@ -105,7 +107,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
     let endpoint: Endpoint | undefined;
     let sent: RequestSpan | undefined;
     const exchange = async (): Promise<Uint8Array> => {
-      const opened = await endpoints.open(options.pick(nowMs), remainingMs, isAllowed);
+      const opened = await endpoints.open(options.pick(nowMs, lastError), remainingMs, isAllowed);
       throwIfCanceled(options, false);
       endpoint = opened.endpoint;
       const { tracing, span, requestId } = options;
@@ -156,6 +158,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
         random: Math.random(),
       });
       if (decision.type === "fail") throw decision.error;
+      lastError = error;
       earlierError = errorToKeep(earlierError, error);
       doubtful ||= error.applied === "maybe";
       await new Promise((resolve) => setTimeout(resolve, decision.afterMs));
