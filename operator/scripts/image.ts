@@ -29,7 +29,7 @@ const options = new Command("npm run image --")
   )
   .option("--platform <platform>", "linux/amd64 or linux/arm64 (default: that of the builder)", platformOf)
   .option("--archives <folder>", "also write docker archives there, for `kind load image-archive`")
-  .option("--builder <name>", `one of ${builders.join(", ")} (default: the first that is there)`, builderOf)
+  .option("--builder <name>", `one of ${builders.join(", ")} (default: the first that works)`, builderOf)
   .option("--no-pull", "use the base image that is there, without asking its registry")
   .parse()
   .opts<{
@@ -72,18 +72,26 @@ function cpuOfBuilder(builder: Builder): string {
   return status === 0 ? stdout.trim() : process.arch;
 }
 
-function isThere(builder: Builder): boolean {
-  // A docker client without a daemon can't build.
-  return (
-    spawnSync(builder, builder === "docker" ? ["info"] : ["--version"], { stdio: "ignore" }).status === 0
-  );
+/** The first builder that works, and the reasons of the installed builders before it. */
+function findBuilder(): { builder?: Builder; problems: string[] } {
+  const problems: string[] = [];
+  for (const builder of builders) {
+    // `docker version` asks the daemon, without which the client can't build.
+    const question = builder === "docker" ? "version" : "--version";
+    const { status, stderr, error } = spawnSync(builder, [question], { encoding: "utf8" });
+    if (status === 0) return { builder, problems };
+    if (error === undefined) problems.push(`${builder} is installed, but does not work: ${stderr.trim()}`);
+  }
+  return { problems };
 }
 
 function exitCodeOf(command: string, ...args: string[]): number {
   console.log(`$ ${command} ${args.join(" ")}`);
   const { status, error } = spawnSync(command, args, { cwd: root, stdio: "inherit" });
-  if (error !== undefined) throw error;
-  return status ?? 1;
+  if (error === undefined) return status ?? 1;
+  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  console.error(`${command} is not installed`);
+  return 1;
 }
 
 function run(command: string, ...args: string[]): void {
@@ -146,9 +154,10 @@ function writeArchive(builder: Builder, image: string, file: string): void {
   else run(builder, "save", "--output", file, storedName(builder, image));
 }
 
-const builder = options.builder ?? builders.find(isThere);
+const { builder, problems } =
+  options.builder === undefined ? findBuilder() : { builder: options.builder, problems: [] };
 if (builder === undefined) {
-  console.error(`none of ${builders.join(", ")} works here: install one of them`);
+  console.error(problems.join("\n") || `none of ${builders.join(", ")} works here: install one of them`);
   process.exit(69);
 }
 const { registry } = options;
@@ -165,3 +174,6 @@ for (const name of images) {
   buildImage(builder, name, image, lmdb);
   if (archives !== undefined) writeArchive(builder, image, join(archives, `rstore-${name}.tar`));
 }
+// At the end, where the output of the builds does not hide it.
+if (problems.length > 0)
+  console.error(`${problems.join("\n")}\n${builder} has built the images, so docker does not have them`);

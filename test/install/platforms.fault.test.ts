@@ -137,6 +137,48 @@ it.each([
   expect(output).toContain(`--output ${folder}/rstore-replica.tar ${given.stored}rstore-replica:1`);
 });
 
+describe("a build of the images without a working Docker", () => {
+  const refusal = "permission denied while trying to connect to the Docker daemon socket";
+  const scripts = { npm: "", docker: `echo ${refusal} >&2; exit 1`, buildah: "" };
+  function buildWith(programs: (keyof typeof scripts)[], ...flags: string[]) {
+    const native = join(repositoryRoot, `replica/dist/lmdb-linux-${process.arch}.node`);
+    onTestFinished(() => rmSync(native, { force: true }));
+    mkdirSync(join(repositoryRoot, "replica/dist"), { recursive: true });
+    for (const name of programs)
+      writeFileSync(join(folder, name), `#!/bin/sh\n${scripts[name]}\n`, { mode: 0o755 });
+    return spawnSync(process.execPath, ["operator/scripts/image.ts", ...flags], {
+      cwd: repositoryRoot,
+      env: { ...process.env, PATH: folder },
+      encoding: "utf8",
+    });
+  }
+
+  it("advises to install a builder if there is none", () => {
+    expect(buildWith([])).toMatchObject({ status: 69, stderr: expect.stringContaining("install one") });
+  });
+
+  it("shows Docker's own reason if Docker is installed", () => {
+    const { status, stderr } = buildWith(["docker"]);
+    expect(status).toBe(69);
+    expect(stderr).toContain(refusal);
+    expect(stderr).not.toContain("install one");
+  });
+
+  it("says that Docker does not have the images if another builder made them", () => {
+    const { status, stderr } = buildWith(["npm", "docker", "buildah"]);
+    expect(status).toBe(0);
+    expect(stderr).toContain(refusal);
+    expect(stderr).toContain("buildah has built the images, so docker does not have them");
+  });
+
+  it("names a chosen builder that is not installed, without a stack trace", () => {
+    expect(buildWith(["npm"], "--builder", "podman")).toMatchObject({
+      status: 1,
+      stderr: "podman is not installed\n",
+    });
+  });
+});
+
 const notLinux = process.platform !== "linux" && "they need Linux";
 
 describe.skipIf(announced(notLinux))("the README names what the programs need of a system", () => {
