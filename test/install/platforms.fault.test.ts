@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { copyLmdbModule } from "../../client/scripts/lmdb-module.ts";
@@ -177,6 +178,17 @@ describe("a build of the images without a working Docker", () => {
       stderr: "podman is not installed\n",
     });
   });
+});
+
+it("the image's volume belongs to the image's user, to whom a restore as root then gives the data", () => {
+  const dockerfile = readRepositoryFile("replica/Dockerfile");
+  const step = JSON.parse(/^RUN (.*mkdirSync.*)$/m.exec(dockerfile)![1]!) as string[];
+  const owners = new Map<string, string>();
+  const chownSync = (path: string, uid: number, gid: number) => owners.set(path, `${uid}:${gid}`);
+  runInNewContext(step.at(-1)!, { fs: { mkdirSync() {}, chmodSync() {}, chownSync } });
+  const last = (instruction: string) =>
+    [...dockerfile.matchAll(new RegExp(`^${instruction} (.*)$`, "gm"))].at(-1)![1]!;
+  expect(owners.get(last("VOLUME"))).toBe(last("USER"));
 });
 
 const notLinux = process.platform !== "linux" && "they need Linux";
