@@ -10,7 +10,7 @@ import type { Command } from "commander";
  * Also refuses an option as the value of another. In `--prefix $EMPTY --dry-run`, the parser would take `--dry-run` for the prefix.
  */
 export function checkDashes(program: Command, argv: readonly string[]): void {
-  const words = argv.includes("--") ? argv.slice(0, argv.indexOf("--")) : argv;
+  const words = argv.includes("--") ? argv.slice(0, argv.indexOf("--") + 1) : argv;
   let command = program;
   const operands: string[] = [];
   let awaitsValue: string | undefined;
@@ -31,6 +31,7 @@ export function checkDashes(program: Command, argv: readonly string[]): void {
       if (!takesValue(program, word) && !hasOption(program, word)) awaitsValue = undefined;
       continue;
     }
+    if (word === "--") return;
     if (command !== program && takesValue(command, word)) awaitsValue = word;
     const toRun = operands[1];
     if (!/^-./.test(word)) {

@@ -147,6 +147,9 @@ describe("keys", () => {
     ["import --dest-prefix --timeout=1s --dry-run", "--dest-prefix"],
     ["import --user --dry-run", "--user"],
     ["range --ca-file --user=alice:secret", "--ca-file"],
+    ["range --prefix -ojson --count", "--prefix"],
+    ["import --dest-prefix --", "--dest-prefix"],
+    ["range --ca-file --", "--ca-file"],
     ["export --prefix --serializable", "--prefix"],
     ["range --prefix --count", "--prefix"],
     ["range --prefix --limit=5", "--prefix"],
@@ -163,6 +166,25 @@ describe("keys", () => {
     });
   });
 
+  test("a short option with its value in the same word is not taken for a missing value", async () => {
+    expect(await rstore(at("range", "--ca-file", "-ojson"))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("option '--ca-file' needs a value before -o\n"),
+    });
+  });
+
+  test.each([
+    ["none", "no key none"],
+    ["none/ --prefix", "no key begins with none/"],
+    ["none --end nonf", "no key from none up to nonf"],
+    ["~none --to-end", "no key from ~none on"],
+  ])("a delete without a match names the keys that it looked for: %s", async (words, message) => {
+    expect(await rstore(at("del", ...words.split(" ")))).toMatchObject({
+      code: 3,
+      stderr: `rstore: ${message}\n`,
+    });
+  });
+
   test.each(["export --prefix --encoding utf8", "lock --end locl --previous"])(
     "a key after the alias of a command is not taken for a command: delete %s",
     async (words) => {
@@ -173,7 +195,7 @@ describe("keys", () => {
     },
   );
 
-  test.each(["--prefix=--count", "--prefix --co", "--prefix -o table --co"])(
+  test.each(["--prefix=--count", "--prefix --co", "--prefix -o table --co", "--prefix=--"])(
     "a value may begin with dashes: %s",
     async (words) => {
       expect(await rstore(at("put", "--", "--counter", "1"))).toMatchObject({ code: 0 });

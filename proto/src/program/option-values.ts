@@ -22,10 +22,11 @@ export function checkOptionValues(program: Parser, argv: readonly string[]): voi
   }
 }
 
-/** Refuses an option of `parser` as the value of `option`. */
+/** Refuses an option of `parser`, or the `--` that ends the options, as the value of `option`. */
 export function checkOptionValue(parser: Parser, option: string, word: string): void {
-  // The message leaves out the text after `=`, which can be a password.
-  if (hasOption(parser, word)) parser.error(`error: option '${option}' needs a value before ${nameOf(word)}`);
+  if (word !== "--" && !hasOption(parser, word)) return;
+  // The message leaves out the value in the word, which can be a password.
+  parser.error(`error: option '${option}' needs a value before ${nameOf(word)}`);
 }
 
 export function takesValue({ options }: Parser, word: string | undefined): word is string {
@@ -35,13 +36,15 @@ export function takesValue({ options }: Parser, word: string | undefined): word 
   );
 }
 
-/** Whether the word names an option of the parser, such as `-o`, `--limit` or `--limit=5`. */
-export function hasOption({ options }: Parser, word: string): boolean {
+/** Whether the word names an option of the parser, such as `-o`, `-ojson`, `--limit` or `--limit=5`. */
+export function hasOption(parser: Parser, word: string): boolean {
   return (
-    helpOptions.includes(word) || options.some(({ long, short }) => long === nameOf(word) || short === word)
+    helpOptions.includes(word) ||
+    takesValue(parser, nameOf(word)) ||
+    parser.options.some(({ long, short }) => long === nameOf(word) || short === word)
   );
 }
 
 function nameOf(word: string): string {
-  return word.split("=")[0]!;
+  return word.startsWith("--") ? word.split("=")[0]! : word.slice(0, 2);
 }
