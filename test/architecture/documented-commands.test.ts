@@ -55,6 +55,13 @@ describe("the commands of the manual", () => {
     expect(flags.filter(({ flag }) => !known.includes(flag))).toEqual([]);
   });
 
+  // Otherwise kubectl listens only on [::1] if the port is in use, and calls to 127.0.0.1 reach the store of `npm start`.
+  it("let a port-forward fail if its port is in use", () => {
+    const forwards = [...callsOf("kubectl")].filter(({ words }) => words[0] === "port-forward" && words[1]);
+    expect(forwards.length).toBeGreaterThan(2);
+    expect(forwards.filter(({ words }) => !words.join(" ").includes("--address 127.0.0.1"))).toEqual([]);
+  });
+
   it("ask only for fields and conditions that the status of a store has", () => {
     const { conditions } = unseenStatus;
     const known = [...Object.keys(statusSchema.shape), ...conditions.map(({ type }) => type)];
