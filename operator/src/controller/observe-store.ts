@@ -1,4 +1,4 @@
-import type { ResolvedImage } from "../api/v1alpha1/types.ts";
+import type { ReplicatedStore, ResolvedImage } from "../api/v1alpha1/types.ts";
 import { drawClusterId } from "../member/member-id.ts";
 import { membersAt, viewFromInput } from "../plan/view.ts";
 import type { ActContext } from "../platform/kubernetes/act-context.ts";
@@ -74,18 +74,19 @@ async function observeOnce(
   { objects, plannedMs, isResting }: Reading,
 ): Promise<Observed> {
   const { resource } = objects;
-  const { client, images, operator, events, log, addressOf = replicaAddress } = parts;
+  const { client, images, operator, log, addressOf = replicaAddress } = parts;
   const { outages, readEvents, removed, handovers, applied } = memory;
   const status = new StatusWriter(client, resource, (field) => {
     memory.droppedField = field;
   });
   const image = resolvedImage(of.spec, status.current, images, presentImage(objects));
   const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
+  const event = eventsAbout(resource, parts);
   const acting = { client, nowMs: plannedMs, assertMayAct };
   const lostFields = findLostFields(of, objects);
   const { store, findings } = await secureStore(
     { ...acting, store: lostFields === undefined ? of : { ...of, spec: { ...of.spec, paused: true } } },
-    { objects, isResting, addressOf, image: image.resolved },
+    { objects, isResting, addressOf, image: image.resolved, event },
     memory,
   );
   const { template, hash } = buildPodTemplate(
@@ -94,9 +95,8 @@ async function observeOnce(
     presentTemplate(objects),
     restartRequest(objects),
   );
-  const { authority } = memory;
   const backup = await keepBackup(
-    { ...acting, store, operator, applied, status, template, authority, isResting },
+    { ...acting, store, operator, applied, status, template, authority: memory.authority, isResting },
     memory.backup,
   );
   memory.backup = backup.memory;
@@ -160,9 +160,13 @@ async function observeOnce(
     memberIn: (slot) => memberIn(store, slot),
     membersAt: (slot) => membersAt(viewFromInput(input), slot),
     assertMayAct,
-    event: (event) => events.record(objectOf(resource), { ...event, action: event.reason }),
+    event,
     removeFinalizer: () => removeFinalizer(client, store, resource),
   };
+}
+
+function eventsAbout(resource: ReplicatedStore, { events }: ReconcilerParts): ActContext["event"] {
+  return (event) => events.record(objectOf(resource), { ...event, action: event.reason });
 }
 
 function assertPlanIsValid({ mayAct, nowMs }: ReconcilerParts, plannedMs: number): void {

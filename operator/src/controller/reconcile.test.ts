@@ -5,7 +5,7 @@ import { FakeKubeClient } from "../../testing/fake-kube-client.ts";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
 import type { StatusManner } from "../kube/kube-client.ts";
 import { KubeError } from "../kube/kube-error.ts";
-import type { V1Pod, V1Secret } from "../kube/objects.ts";
+import type { EventsV1Event, V1Pod, V1Secret } from "../kube/objects.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
 import { storeFrom } from "../platform/kubernetes/store.ts";
 
@@ -294,6 +294,19 @@ it("the status of a new store says that it gets no certificates without the auth
   expect(status()?.conditions?.find(({ type }) => type === "Degraded")?.message).toBe(
     "the store gets no certificates, because spec.tls.authority can't be used: there is no Secret company",
   );
+});
+
+it("a Warning says that clients need a new authority, but not for the first one", async () => {
+  const { client, turn } = await createWorld({ spec: { tls: { clients: "Required" } } });
+  const warnings = () =>
+    ([...client.objects.values()] as EventsV1Event[]).filter(({ reason }) => reason === "NewAuthority");
+  for (const _ of [1, 2]) await turn();
+  expect(warnings()).toEqual([]);
+  client.objects.delete("Secret shop/demo-authority");
+  await turn();
+  expect(warnings()).toMatchObject([
+    { type: "Warning", note: expect.stringMatching(/rstore-ca\.demo\.shop.*restart/) },
+  ]);
 });
 
 it("a conflict ends the reconcile before its other steps", async () => {

@@ -29,7 +29,13 @@ function restingStore(client: FakeKubeClient, of: ReplicatedStore, memories = ne
         nowMs: Date.parse("2026-01-01T00:00:00Z") + minutes * minuteMs,
         assertMayAct: () => {},
       },
-      { objects, isResting: true, addressOf: () => ({ clientUrl: "", peerUrl: "" }), image: "rstore:0.2.0" },
+      {
+        objects,
+        isResting: true,
+        addressOf: () => ({ clientUrl: "", peerUrl: "" }),
+        image: "rstore:0.2.0",
+        event: async () => {},
+      },
       memory,
     );
 }

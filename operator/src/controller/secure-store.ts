@@ -1,6 +1,7 @@
 import { KubeError } from "../kube/kube-error.ts";
 import { ReplicaClient } from "../member/replica-client.ts";
 import type { Finding } from "../plan/outcome.ts";
+import type { ActContext, StepEvent } from "../platform/kubernetes/act-context.ts";
 import {
   AuthorityError,
   type KeepParts,
@@ -12,6 +13,7 @@ import {
   ServerCertificateError,
 } from "../platform/kubernetes/keep-server-certificate.ts";
 import { nextMemberTls } from "../platform/kubernetes/member-tls.ts";
+import { names } from "../platform/kubernetes/names.ts";
 import { withServerSecretOf } from "../platform/kubernetes/pod-tls.ts";
 import type { StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
 import { type AddressParts, replicaAddresses } from "../platform/kubernetes/replica-addresses.ts";
@@ -33,7 +35,7 @@ const changing: Finding = {
   message: "the certificates are issued by a new authority: waiting until every replica has read its files",
 };
 
-interface Present extends Pick<AddressParts, "addressOf"> {
+interface Present extends Pick<AddressParts, "addressOf">, Pick<ActContext, "event"> {
   readonly objects: StoreObjects;
   readonly isResting: boolean;
   /** Of new pods. */
@@ -46,7 +48,7 @@ interface Present extends Pick<AddressParts, "addressOf"> {
  */
 export async function secureStore(
   { client, store, nowMs, assertMayAct }: KeepParts,
-  { objects, isResting, addressOf, image }: Present,
+  { objects, isResting, addressOf, image, event }: Present,
   memory: StoreMemory,
 ): Promise<{ readonly store: Store; readonly findings: readonly Finding[] }> {
   const memberTls = nextMemberTls(store, objects, image, memory.securePods);
@@ -66,7 +68,9 @@ export async function secureStore(
     );
   });
   const server = await kept(clientTls === "off" ? metricsTls : clientTls, true, async () => {
-    memory.authority = await keepServerCertificate(parts);
+    const published = await keepServerCertificate(parts);
+    memory.authority = published?.authority;
+    if (published?.hasNew) await event(newAuthorityEvent(store));
   });
   const isIssuer = [memberTls, clientTls, metricsTls].some((mode) => mode !== "off");
   const issuer = await kept(isIssuer && store.spec.tls.authority ? "required" : "off", true, async () => {
@@ -99,6 +103,12 @@ export async function secureStore(
     // One refusal can concern the certificates of members and of clients. It is reported once.
     findings: [...new Map(findings.map((finding) => [finding.message, finding])).values()],
   };
+}
+
+/** It is no condition, because the operator can't know what clients trust. */
+function newAuthorityEvent(store: Store): StepEvent {
+  const note = `ca.crt in the ConfigMap ${names.publishedAuthority(store)} has a new authority: restart clients that read the file only at their start`;
+  return { type: "Warning", reason: "NewAuthority", note };
 }
 
 /** The operator can't hold back the files of a Secret that pods mount, and replicas don't check them against `ca.crt`. */

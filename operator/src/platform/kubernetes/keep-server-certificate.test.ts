@@ -20,7 +20,7 @@ beforeEach(() => {
 
 type ServerCertificate = NonNullable<NonNullable<ReplicatedStoreSpec["tls"]>["serverCertificate"]>;
 
-function keep(serverCertificate: ServerCertificate = {}, days = 0, name = "demo"): Promise<unknown> {
+function keep(serverCertificate: ServerCertificate = {}, days = 0, name = "demo") {
   const spec = { tls: { serverCertificate } };
   const of = { ...metadata, name };
   const resource = {
@@ -234,4 +234,13 @@ it.each([
   await client.create(given({ "tls.crt": saved(cert), "tls.key": saved(key), "ca.crt": saved(root.cert) }));
   await keep({ secretName: "mine" });
   expect(authority()).toBe(root.cert);
+});
+
+it("an authority is new only once, and the removal of the old one is no news", async () => {
+  await keep();
+  client.objects.delete("Secret shop/demo-authority");
+  const news = [];
+  for (const days of [1, 2, 61, 92]) news.push((await keep({}, days))?.hasNew);
+  expect(news).toEqual([true, false, false, false]);
+  expect(authority()?.match(/BEGIN/g)).toHaveLength(1);
 });

@@ -11,17 +11,25 @@ import { publishAuthority } from "./publish-authority.ts";
 /** The Secret that the spec names can't be used. */
 export class ServerCertificateError extends Error {}
 
+/** The authorities that clients shall trust. */
+interface Published {
+  /** Their certificates, in PEM format. */
+  readonly authority: string;
+  /** One of them was just added to those that clients had before. */
+  readonly hasNew: boolean;
+}
+
 /**
  * Issues the certificate of the client port, and a new one when it is due or the hosts change. Clients find the authority
  * in a ConfigMap. A Secret that the spec names is only read. Throws a ServerCertificateError if it can't be used.
- * Returns the certificates of the authorities that clients shall trust; undefined: they are unknown.
+ * Returns undefined if the authorities are unknown.
  */
-export async function keepServerCertificate(parts: KeepParts): Promise<string | undefined> {
+export async function keepServerCertificate(parts: KeepParts): Promise<Published | undefined> {
   const { secretName, hosts = [] } = parts.store.spec.tls.serverCertificate ?? {};
   const authority =
     secretName === undefined ? await issuedAuthority(parts, hosts) : await givenAuthority(parts, secretName);
-  if (authority !== undefined) await publishAuthority(parts, parts.store.namespace, authority);
-  return authority;
+  if (authority === undefined) return undefined;
+  return { authority, hasNew: await publishAuthority(parts, parts.store.namespace, authority) };
 }
 
 async function issuedAuthority(parts: KeepParts, added: readonly string[]): Promise<string> {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { splitCertificates } from "../../certificates/store-certificates.ts";
 import type { V1ConfigMap } from "../../kube/objects.ts";
 import { NameTakenError } from "../step-outdated-error.ts";
 import { type KeepParts, secretKeys } from "./keep-certificates.ts";
@@ -8,13 +9,13 @@ import { assertMayTakeOver } from "./take-over.ts";
 
 /**
  * Writes the certificate of the authority and the URL of the store into a ConfigMap, which pods of clients mount. `rstore`
- * finds both there (client/src/cli/pod-access.ts).
+ * finds both there (client/src/cli/pod-access.ts). Returns whether an existing ConfigMap has gained an authority.
  */
 export async function publishAuthority(
   { client, store, assertMayAct }: KeepParts,
   namespace: string,
   authority: string,
-): Promise<void> {
+): Promise<boolean> {
   const name = names.publishedAuthority(store);
   const found = await client.read<V1ConfigMap>({ apiVersion: "v1", kind: "ConfigMap", namespace, name });
   const obstacle = obstacleFrom(store, found);
@@ -26,7 +27,7 @@ export async function publishAuthority(
   // An owner must be in the same namespace.
   const mayBeOwned = namespace === store.namespace;
   const isComplete = found !== undefined && (hasOwner(found) || !mayBeOwned);
-  if (isComplete && isDeepStrictEqual(found.data, data)) return;
+  if (isComplete && isDeepStrictEqual(found.data, data)) return false;
   if (mayBeOwned) await assertMayTakeOver(client, store, found);
   assertMayAct();
   const { uid, resourceVersion } = found?.metadata ?? {};
@@ -43,4 +44,6 @@ export async function publishAuthority(
     data,
   };
   await (found === undefined ? client.applyNew(wanted) : client.apply(wanted));
+  const before = found?.data?.[secretKeys.authority];
+  return before !== undefined && splitCertificates(authority).some((cert) => !before.includes(cert));
 }

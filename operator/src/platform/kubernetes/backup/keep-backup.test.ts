@@ -255,6 +255,19 @@ it("reports how far the backups reach, and reads nothing from the API server whi
   expect(calls).toContain("read demo-backup");
 });
 
+it("the pod of a store at rest restarts as soon as the authority changes", async () => {
+  await answer({ newestTime: "2026-01-01T00:00:00.000Z" });
+  await runPod();
+  const pod = () => structuredClone((client.objects.get(deployment) as V1Deployment).spec!.template);
+  const { memory } = await keep({ backup }, 0, undefined, false, "one");
+  const before = pod();
+  await keep({ backup }, 1, memory, true, "two");
+  expect(pod()).not.toEqual(before);
+  calls.length = 0;
+  await keep({ backup }, 2, memory, true, "two");
+  expect(calls).toEqual([]);
+});
+
 it("reports BackupLate with its reason after 15 minutes and two intervals", async () => {
   const { memory } = await keep({ backup }, 0);
   expect((await keep({ backup }, 900, memory)).findings).toEqual([]);

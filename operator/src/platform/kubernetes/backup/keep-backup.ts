@@ -48,6 +48,8 @@ export interface BackupMemory {
   /** Since when this operator has looked after them. */
   readonly sinceMs: number;
   checkedMs?: number;
+  /** The authority that the pod was given at `checkedMs`. */
+  authority?: string | undefined;
   /** The address of the pod that writes them. */
   ip?: string | undefined;
   report?: BackupReport | undefined;
@@ -85,7 +87,7 @@ export async function keepBackup(
   parts: BackupParts,
   before: BackupMemory | undefined,
 ): Promise<{ readonly memory: BackupMemory | undefined; readonly findings: readonly Finding[] }> {
-  const { store, status, nowMs, isResting } = parts;
+  const { store, status, authority, nowMs, isResting } = parts;
   if (status.resource.metadata.deletionTimestamp !== undefined) return { memory: before, findings: [] };
   if (store.spec.backup === undefined) {
     const hasObjects = status.current.backup !== undefined && !store.spec.paused;
@@ -97,11 +99,17 @@ export async function keepBackup(
   if (clusterId === undefined) return { memory: undefined, findings: [] };
   const memory = before ?? { sinceMs: nowMs };
   const isFresh =
-    memory.ip !== undefined && memory.checkedMs !== undefined && nowMs < memory.checkedMs + CHECK_EVERY_MS;
+    memory.ip !== undefined &&
+    memory.authority === authority &&
+    memory.checkedMs !== undefined &&
+    nowMs < memory.checkedMs + CHECK_EVERY_MS;
   if (!(isResting && isFresh) && !store.spec.paused) {
     const findings = await keepObjects(parts, memory);
     if (findings !== undefined && findings.length > 0) return { memory, findings };
-    if (findings !== undefined) memory.checkedMs = nowMs;
+    if (findings !== undefined) {
+      memory.checkedMs = nowMs;
+      memory.authority = authority;
+    }
   }
   await ask(parts, memory, clusterId);
   return { memory, findings: findLate(parts, memory) };
