@@ -46,6 +46,36 @@ test("the status says that a follower needs a snapshot before the leader has one
   expect(solo.node.status().members[2]).toMatchObject({ state: "probe", needsSnapshot: true });
 });
 
+/** A leader whose log begins at index 5, and that is sending member 3 a snapshot at index 6. */
+function sendingSnapshot(): SoloMember {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  solo.lead([2n, 3n]);
+  for (const text of ["a", "b", "c", "d"]) solo.node.propose(Buffer.from(text));
+  solo.drain();
+  solo.acknowledge(2n, 6n);
+  solo.storage.setApplied(6n, solo.node.configuration);
+  solo.storage.createSnapshot();
+  solo.storage.compact(4n);
+  solo.node.peerUnreachable(3n);
+  solo.node.step({ type: "HeartbeatResponse", from: 3n, to: 1n, term: 2n, readSequence: 0n });
+  expect(solo.drain()).toMatchObject([{ type: "InstallSnapshot", to: 3n, snapshot: { index: 6n } }]);
+  return solo;
+}
+
+test("replication resumes after an earlier snapshot if the log continues from it (etcd-io/raft#110)", () => {
+  const solo = sendingSnapshot();
+  solo.acknowledge(3n, 4n);
+  expect(solo.node.status().members[2]).toMatchObject({ state: "replicate", match: 4n, next: 7n });
+});
+
+test("a late acknowledgement of compacted entries does not send the snapshot again", () => {
+  const solo = sendingSnapshot();
+  const response = { type: "AppendEntriesResponse", from: 3n, to: 1n, term: 2n, index: 3n } as const;
+  solo.node.step({ ...response, rejected: false, hintIndex: 0n, hintTerm: 0n });
+  expect(solo.drain()).toEqual([]);
+  expect(solo.node.status().members[2]).toMatchObject({ state: "snapshot", match: 3n, next: 7n });
+});
+
 test("two snapshots close together are both written, and applying continues after the second (A16)", () => {
   const solo = SoloMember.born([1n, 2n, 3n]);
   solo.drain();
