@@ -116,6 +116,21 @@ test("a snapshot that the core did not take makes room for the next one", async 
   await expect.poll(() => received).toEqual([10n, 20n]);
 });
 
+test("after an installation, a snapshot that the core did not take is still released", async () => {
+  const { receiver, received } = createReceiver(oneChunk);
+  receiver.offered(offerAt(10n));
+  await expect.poll(() => received).toEqual([10n]);
+  await expect.poll(() => receiver.progressing).toBe(false);
+  receiver.take(offerAt(10n).snapshot);
+  receiver.release();
+
+  receiver.offered(offerAt(20n));
+  await expect.poll(() => received).toEqual([10n, 20n]);
+  await expect.poll(() => receiver.progressing).toBe(false);
+  receiver.releaseUnlessTaken();
+  expect(receiver.busy).toBe(false);
+});
+
 test("the removal of remains never overlaps with a transfer or an installation (A16)", async () => {
   const { sink, receiver, received } = createReceiver(oneChunk);
   const removal = Promise.withResolvers<void>();
