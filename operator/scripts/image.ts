@@ -175,5 +175,4 @@ for (const name of images) {
   if (archives !== undefined) writeArchive(builder, image, join(archives, `rstore-${name}.tar`));
 }
 // At the end, where the output of the builds does not hide it.
-if (problems.length > 0)
-  console.error(`${problems.join("\n")}\n${builder} has built the images, so docker does not have them`);
+if (problems.length > 0) console.error(`${problems.join("\n")}\nonly ${builder} has the new images`);

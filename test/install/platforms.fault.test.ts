@@ -169,7 +169,7 @@ describe("a build of the images without a working Docker", () => {
     const { status, stderr } = buildWith(["npm", "docker", "buildah"]);
     expect(status).toBe(0);
     expect(stderr).toContain(refusal);
-    expect(stderr).toContain("buildah has built the images, so docker does not have them");
+    expect(stderr).toContain("only buildah has the new images");
   });
 
   it("names a chosen builder that is not installed, without a stack trace", () => {
@@ -180,15 +180,29 @@ describe("a build of the images without a working Docker", () => {
   });
 });
 
-it("the image's volume belongs to the image's user, to whom a restore as root then gives the data", () => {
+describe("the image's volume", () => {
   const dockerfile = readRepositoryFile("replica/Dockerfile");
-  const step = JSON.parse(/^RUN (.*mkdirSync.*)$/m.exec(dockerfile)![1]!) as string[];
-  const owners = new Map<string, string>();
-  const chownSync = (path: string, uid: number, gid: number) => owners.set(path, `${uid}:${gid}`);
-  runInNewContext(step.at(-1)!, { fs: { mkdirSync() {}, chmodSync() {}, chownSync } });
   const last = (instruction: string) =>
     [...dockerfile.matchAll(new RegExp(`^${instruction} (.*)$`, "gm"))].at(-1)![1]!;
-  expect(owners.get(last("VOLUME"))).toBe(last("USER"));
+  function createFolders(chownSync: (path: string, uid: number, gid: number) => void): void {
+    const step = JSON.parse(/^RUN (.*mkdirSync.*)$/m.exec(dockerfile)![1]!) as string[];
+    runInNewContext(step.at(-1)!, { fs: { mkdirSync() {}, chmodSync() {}, chownSync } });
+  }
+
+  it("belongs to the image's user, to whom a restore as root then gives the data", () => {
+    const owners = new Map<string, string>();
+    createFolders((path, uid, gid) => owners.set(path, `${uid}:${gid}`));
+    expect(owners.get(last("VOLUME"))).toBe(last("USER"));
+  });
+
+  it("is also created by a builder that has only one user id", () => {
+    const failWith = (code: string) => () =>
+      createFolders(() => {
+        throw Object.assign(new Error(code), { code });
+      });
+    expect(failWith("EINVAL")).not.toThrow();
+    expect(failWith("EIO")).toThrow("EIO");
+  });
 });
 
 const notLinux = process.platform !== "linux" && "they need Linux";

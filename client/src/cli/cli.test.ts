@@ -169,8 +169,23 @@ describe("keys", () => {
   test("a short option with its value in the same word is not taken for a missing value", async () => {
     expect(await rstore(at("range", "--ca-file", "-ojson"))).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("option '--ca-file' needs a value before -o\n"),
+      stderr: expect.stringContaining("option '--ca-file' needs a value before -ojson\n"),
     });
+  });
+
+  test("a delete with an empty end names one key, and leaves later keys alone", async () => {
+    await rstore(at("put", "later", "1"));
+    expect(await rstore(at("del", "earlier", "--end", ""))).toMatchObject({
+      code: 3,
+      stderr: "rstore: no key earlier\n",
+    });
+    expect(await rstore(at("del", "later"))).toMatchObject({ code: 0 });
+  });
+
+  test("a value that only begins like a short option is a value", async () => {
+    const { stderr } = await rstore(at("range", "--ca-file", "-old.pem"));
+    expect(stderr).toContain("-old.pem");
+    expect(stderr).not.toContain("needs a value");
   });
 
   test.each([

@@ -72,15 +72,15 @@ ${example("rstore del greeting", "rstore del users/ --prefix")}`,
         ].join("\n"),
       );
       if (deleted > 0n) return;
-      const end = rangeEnd === undefined ? undefined : printable(rangeEnd, encoding);
+      const end = rangeEnd === undefined ? "" : printable(rangeEnd, encoding);
       throw new CliError(exitCodes.keyNotFound, noMatchText(flags, printable(key, encoding), end));
     });
 }
 
-function noMatchText(flags: DeleteFlags, key: string, end: string | undefined): string {
+function noMatchText(flags: DeleteFlags, key: string, end: string): string {
   if (flags.prefix === true) return `no key begins with ${key}`;
   if (flags.toEnd === true) return `no key from ${key} on`;
-  return end === undefined ? `no key ${key}` : `no key from ${key} up to ${end}`;
+  return end === "" ? `no key ${key}` : `no key from ${key} up to ${end}`;
 }
 
 const progressIntervalMs = 2_000;

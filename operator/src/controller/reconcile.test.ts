@@ -280,7 +280,7 @@ it("certificates stay, and the status says why, until the authority of the spec 
   expect(status()?.conditions?.find(({ type }) => type === "Degraded")).toMatchObject({
     status: "True",
     reason: "AuthorityUnusable",
-    message: expect.stringMatching(/keeps its earlier authority.*there is no Secret company/),
+    message: expect.stringMatching(/goes on as before.*there is no Secret company/),
   });
   expect(secrets()).toEqual(before);
   expect(JSON.stringify(read("StatefulSet"))).toContain('"RSTORE_CLIENT_TLS","value":"required"');
@@ -305,7 +305,7 @@ it("a Warning says that clients need a new authority, but not for the first one"
   client.objects.delete("Secret shop/demo-authority");
   await turn();
   expect(warnings()).toMatchObject([
-    { type: "Warning", note: expect.stringMatching(/rstore-ca\.demo\.shop.*restart/) },
+    { type: "Warning", note: expect.stringMatching(/rstore-ca\.demo\.shop.*minutes.*restart/) },
   ]);
 });
 

@@ -88,9 +88,9 @@ export async function secureStore(
   memory.securedMs = isSecured ? nowMs : Number.NEGATIVE_INFINITY;
   const modeOf = (port: keyof typeof tlsVariables, wanted: TlsMode, problem: Finding | undefined): TlsMode =>
     problem === undefined || present === undefined ? wanted : tlsModeOf(present, port);
-  const hasAuthority = [obstacle, server].every((problem) => problem?.reason !== "AuthorityUnusable");
+  const isBlocked = [obstacle, server].some((problem) => problem?.reason === "AuthorityUnusable");
   const findings = [members, clients, issuer, isChanging ? changing : undefined].flatMap((finding) =>
-    finding === undefined ? [] : withEffectOnCertificates(finding, hasAuthority),
+    finding === undefined ? [] : withEffectOnCertificates(finding, isBlocked),
   );
   return {
     // The pods of a new store wait for their certificates: it never begins with open ports.
@@ -107,7 +107,7 @@ export async function secureStore(
 
 /** It is no condition, because the operator can't know what clients trust. */
 function newAuthorityEvent(store: Store): StepEvent {
-  const note = `ca.crt in the ConfigMap ${names.publishedAuthority(store)} has a new authority: restart clients that read the file only at their start`;
+  const note = `ca.crt in the ConfigMap ${names.publishedAuthority(store)} has a new authority. Pods have it within four minutes: then restart clients that read the file only at their start`;
   return { type: "Warning", reason: "NewAuthority", note };
 }
 
@@ -122,10 +122,10 @@ function withEffectOnClients(finding: Finding, wanted: Store, served: Store): Fi
   return { ...finding, message: `${effect}, because ${finding.message}` };
 }
 
-/** @param hasAuthority the store has an earlier authority that has not expired */
-function withEffectOnCertificates(finding: Finding, hasAuthority: boolean): Finding {
+/** @param isBlocked a port needs a certificate, and the store has no earlier authority to issue it */
+function withEffectOnCertificates(finding: Finding, isBlocked: boolean): Finding {
   if (finding.reason !== "AuthorityUnusable") return finding;
-  const effect = hasAuthority ? "the store keeps its earlier authority" : "the store gets no certificates";
+  const effect = isBlocked ? "the store gets no certificates" : "the store goes on as before";
   return { ...finding, message: `${effect}, because ${finding.message}` };
 }
 

@@ -4,6 +4,7 @@ export interface Parser {
     readonly required: boolean;
     readonly long?: string | undefined;
     readonly short?: string | undefined;
+    readonly argChoices?: readonly string[] | undefined;
   }[];
   error(message: string): never;
 }
@@ -25,7 +26,7 @@ export function checkOptionValues(program: Parser, argv: readonly string[]): voi
 /** Refuses an option of `parser`, or the `--` that ends the options, as the value of `option`. */
 export function checkOptionValue(parser: Parser, option: string, word: string): void {
   if (word !== "--" && !hasOption(parser, word)) return;
-  // The message leaves out the value in the word, which can be a password.
+  // The message leaves out the text after `=`, which can be a password.
   parser.error(`error: option '${option}' needs a value before ${nameOf(word)}`);
 }
 
@@ -37,14 +38,17 @@ export function takesValue({ options }: Parser, word: string | undefined): word 
 }
 
 /** Whether the word names an option of the parser, such as `-o`, `-ojson`, `--limit` or `--limit=5`. */
-export function hasOption(parser: Parser, word: string): boolean {
+export function hasOption({ options }: Parser, word: string): boolean {
   return (
     helpOptions.includes(word) ||
-    takesValue(parser, nameOf(word)) ||
-    parser.options.some(({ long, short }) => long === nameOf(word) || short === word)
+    options.some(
+      ({ long, short, argChoices = [] }) =>
+        long === nameOf(word) ||
+        (short !== undefined && ["", ...argChoices].some((value) => short + value === word)),
+    )
   );
 }
 
 function nameOf(word: string): string {
-  return word.startsWith("--") ? word.split("=")[0]! : word.slice(0, 2);
+  return word.split("=")[0]!;
 }
