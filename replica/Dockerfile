@@ -28,8 +28,8 @@ RUN ["node", "-e", "for (const file of ['/app/lmdb.node', '/usr/local/bin/rstore
 # Builders only warn of a base image for another processor, and glibc then reports the module as a missing file.
 RUN ["node", "-e", "try { process.dlopen({ exports: {} }, process.argv[1]); } catch (error) { console.error('%s\\nThe base image is for %s, and cannot load the module of LMDB. Use one for the platform of this build, with glibc 2.34 or newer.', error.message, process.arch); process.exit(1); }", "/app/lmdb.node"]
 # Of group 0 and open to it: OpenShift runs containers as any user of that group.
-# The owner matters too: a restore that runs as root gives its files to the owner of the data directory.
-# A rootless builder with only one user id can't set it (EINVAL).
+# Owned by the image's user, because a restore as root gives its files to the owner of the data directory.
+# A rootless builder with only one user id can't set the owner (EINVAL).
 RUN ["node", "-e", "for (const folder of ['/var/lib/rstore', '/var/cache/rstore']) { fs.mkdirSync(folder, { recursive: true }); fs.chmodSync(folder, 0o775); try { fs.chownSync(folder, 65532, 0); } catch (error) { if (error.code !== 'EINVAL') throw error; } }"]
 
 # Commits of the log, commits of the store and a snapshot's copy can each hold a thread.

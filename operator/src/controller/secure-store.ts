@@ -105,7 +105,7 @@ export async function secureStore(
   };
 }
 
-/** It is no condition, because the operator can't know what clients trust. */
+/** An Event and not a condition, because the operator can't know when clients have read the new file. */
 function newAuthorityEvent(store: Store): StepEvent {
   const note = `ca.crt in the ConfigMap ${names.publishedAuthority(store)} has a new authority. Pods have it within four minutes: then restart clients that read the file only at their start`;
   return { type: "Warning", reason: "NewAuthority", note };
