@@ -2,6 +2,7 @@ import { CliError } from "../exit-codes.ts";
 import { BackupError, WrongKeyError } from "./backup-error.ts";
 import { openBackup } from "./open-backup.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
+import { isArchived } from "./targets/s3-problem.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
 const ACCESS_ADVICE = "let this user read it, or restore as root";
@@ -9,6 +10,8 @@ const ACCESS_ADVICE = "let this user read it, or restore as root";
 /** Adds to the error of a backup that a restore can't read how to go on. Returns other errors unchanged. */
 export async function withAdvice(cause: unknown, target: BackupTarget, backup: string): Promise<unknown> {
   if (!(cause instanceof BackupError) || cause instanceof WrongKeyError) return cause;
+  // An archived backup is intact, and its error says how to read it.
+  if (isArchived(cause.cause)) return cause;
   const entries = await target.list().catch(() => undefined);
   const isDeleted = entries?.every(({ name }) => name !== backup) === true;
   const message = isDeleted

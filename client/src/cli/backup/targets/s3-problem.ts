@@ -11,10 +11,18 @@ export function falseSuccess(state: "lacks" | "still has"): string {
   return `the answer reports success, but the bucket ${state} the backup: check the proxies on the way`;
 }
 
+/** Whether S3 refuses an object because it is in an archive class, such as Glacier. */
+export function isArchived(error: unknown): boolean {
+  return error instanceof Error && error.name === "InvalidObjectState";
+}
+
 /** Some errors of the SDK have only a name. */
 export function s3Problem(error: unknown): string {
   const { name, message } = error as Error;
   if (message === "Region is missing") return `${message}: set AWS_REGION`;
+  if (isArchived(error)) {
+    return `the backup is in an archive class (${name}): request it with "aws s3api restore-object", and wait until S3 has made it readable`;
+  }
   if (name === "CredentialsProviderError") {
     return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
   }

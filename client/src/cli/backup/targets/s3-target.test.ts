@@ -10,6 +10,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { HeadBucketCommand } from "@aws-sdk/client-s3";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { withAdvice } from "../with-advice.ts";
 import { openS3Client } from "./s3-client.ts";
 import { s3Problem } from "./s3-problem.ts";
 import { openS3Target } from "./s3-target.ts";
@@ -295,6 +296,22 @@ describe("backups in S3", () => {
     server.intercept = ({ method }) => refusals[method!];
     await expect(write(twoParts)).rejects.toThrow("QuotaExceeded");
   });
+
+  it("say how to read an archived backup, and don't advise a restore without it", async () => {
+    await write(Buffer.from("backup"));
+    server.intercept = ({ url }) =>
+      url!.includes(".backup") ? [403, errorXml("InvalidObjectState")] : undefined;
+    const { name } = (await target.list())[0]!;
+    const error = await read().catch((cause: unknown) => withAdvice(cause, target, name));
+    expect((error as Error).message).toMatch(/archive class .* "aws s3api restore-object", .* readable$/);
+  });
+
+  it.each(["s3://bucket/prod?region=eu-central-1", "s3://bucket/#1"])(
+    "name the invalid character in %s",
+    (place) => {
+      expect(() => openS3Target(place, env)).toThrow('give s3://bucket/prefix, without "?" and "#"');
+    },
+  );
 
   it("name the error of a part while the writer waits for the upload", async () => {
     server.intercept = ({ method }) => (method === "PUT" ? [400, errorXml("QuotaExceeded")] : undefined);

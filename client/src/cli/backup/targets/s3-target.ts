@@ -27,7 +27,8 @@ const SECRET_FOLDER = "/etc/rstore/backup";
 export function openS3Target(place: string, env: CliIo["env"], options?: S3ClientOptions): BackupTarget {
   const [, bucket, prefix = ""] = /^s3:\/\/([^/?#]+)(?:\/([^?#]*))?$/.exec(place) ?? [];
   if (bucket === undefined) {
-    throw new CliError(exitCodes.usage, `${place} is not a place in S3: give s3://bucket/prefix`);
+    const advice = `give s3://bucket/prefix${/[?#]/.test(place) ? ', without "?" and "#"' : ""}`;
+    throw new CliError(exitCodes.usage, `${place} is not a place in S3: ${advice}`);
   }
   const folder = prefix.replace(/^\/+|\/+$/g, "");
   // Other places may have other keys than the one that the pod was made for.
