@@ -1,4 +1,5 @@
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
+import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { Operator } from "./controller/operator.ts";
 import { kubeConfigFromEnvironment } from "./kube/kube-config.ts";
 import { createLogger } from "./log.ts";
@@ -39,4 +40,5 @@ async function main(): Promise<void> {
 }
 
 avoidFastCalls();
+ignoreDebuggerSignal();
 await main();

@@ -22,7 +22,7 @@ export function runOnBundledNode(name, script, launcherVariable) {
     stdio: ["inherit", "inherit", "inherit", "ipc"],
     env: { ...process.env, [launcherVariable]: String(process.pid) },
   });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"]) {
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
     process.on(signal, () => child.kill(signal));
   }
   child.on("error", (error) => {

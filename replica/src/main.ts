@@ -1,6 +1,7 @@
 import "./stop-signals.ts";
 import { readdirSync } from "node:fs";
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
+import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { checkOptionValues } from "@rstore/proto/program/option-values";
 import { Command, Option } from "commander";
 import { exitCodes, FatalError, fatalFields } from "./errors.ts";
@@ -160,6 +161,7 @@ function end(error: unknown, log: ReplicaEvents): never {
 }
 
 avoidFastCalls();
+ignoreDebuggerSignal();
 main().catch((error: unknown) => {
   const { message, exitCode, err } = fatalFields(diskFailure(error) ?? error);
   const stack = err instanceof Error && !(err instanceof FatalError) ? err.stack : undefined;

@@ -16,8 +16,9 @@ class Running {
   stdout = "";
   stderr = "";
 
-  constructor(endpoints: string, argv: readonly string[], stdin = "") {
-    this.child = spawn(process.execPath, [program, "--endpoints", endpoints, "--timeout", "30s", ...argv], {
+  constructor(endpoints: string, argv: readonly string[], stdin = "", nodeFlags: readonly string[] = []) {
+    const options = ["--endpoints", endpoints, "--timeout", "30s"];
+    this.child = spawn(process.execPath, [...nodeFlags, program, ...options, ...argv], {
       env: cleanEnvironment(),
       stdio: "pipe",
     });
@@ -46,13 +47,14 @@ function isAlive(pid: number): boolean {
 
 describe("the command line with real replicas", () => {
   const cluster = useCluster(3);
-  const start = (argv: readonly string[], stdin?: string) =>
+  const start = (argv: readonly string[], stdin?: string, nodeFlags?: readonly string[]) =>
     new Running(
       cluster()
         .running.map(({ clientUrl }) => clientUrl)
         .join(),
       argv,
       stdin,
+      nodeFlags,
     );
   const rstore = async (argv: readonly string[], stdin?: string): Promise<string> => {
     const run = start(argv, stdin);
@@ -194,6 +196,18 @@ describe("the command line with real replicas", () => {
       process.kill(pid, "SIGUSR1");
       expect(await holder.code).toBe(143);
       expect(await start(["lock", "locks/c", "--wait", "0", "--", "true"]).code).toBe(0);
+    },
+  );
+
+  it.each(["USR1", "USR2"] as const)(
+    "SIG%s reaches the command of a lock through the launcher of an older Node.js",
+    async (signal) => {
+      const script = `trap 'exit 42' ${signal}; echo ready; while :; do sleep 0.1; done`;
+      // The launcher starts the newer Node.js if an argument is "backup".
+      const holder = start(["lock", "backup", "--", "sh", "-c", script], "", ["--no-strip-types"]);
+      await holder.prints("ready");
+      holder.child.kill(`SIG${signal}`);
+      expect(await holder.code).toBe(42);
     },
   );
 

@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { exactArguments } from "./exact-arguments.ts";
 import { isUnderNohup } from "./nohup.ts";
@@ -20,6 +21,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 // If standard error is closed, errors can't be reported.
 process.stderr.on("error", () => {});
 
+ignoreDebuggerSignal();
 if (isUnderNohup) process.on("SIGHUP", () => {});
 
 // A parent that forks this process keeps a channel open. The channel closes when the parent ends, for whatever reason.
