@@ -75,6 +75,19 @@ test("a transaction is repeated if the revision of its reads is compacted", asyn
   expect(get).toHaveBeenCalledTimes(2);
 });
 
+test.each([
+  ["an error of its own", (cause: unknown) => new Error("can't load the stock", { cause })],
+  ["another RstoreError", () => new RstoreError("internal", "can't load the stock")],
+])("a transaction is repeated if its function turns a compacted read into %s", async (_, wrap) => {
+  const get = vi
+    .fn()
+    .mockRejectedValueOnce(compacted)
+    .mockResolvedValue({ header: { revision: 9n } });
+  const work = (tx: Transaction) => tx.get("stock").catch((error) => Promise.reject(wrap(error)));
+  await transact({ get } as unknown as Keyspace, work, { timeoutMs: 600_000 });
+  expect(get).toHaveBeenCalledTimes(2);
+});
+
 test.each(["range", "txn"])(
   "a transaction that gives up because its %s is compacted says so",
   async (call) => {

@@ -215,11 +215,11 @@ export async function transact<T>(
       const result = await work(tx);
       if (await tx.commit()) return result;
     } catch (error) {
-      if (!(error instanceof RstoreError)) throw error;
-      if (error.reason === "deadline-exceeded" && attempts > 1)
+      if (error instanceof RstoreError && error.reason === "deadline-exceeded" && attempts > 1)
         throw withWholeTimeout(error, attempts, timeoutMs);
-      // The next attempt reads a newer revision. That does not help other calls that the function makes.
-      if (error.reason !== "compacted" || tx.compacted === undefined) throw error;
+      // The next attempt reads a newer revision. The error does not show whether that helps: the function may have
+      // wrapped the error of a read, or made another call that needs a compacted revision.
+      if (tx.compacted === undefined) throw error;
     }
     isOnlyCompacted &&= tx.compacted !== undefined;
     const afterMs = backoffMs(attempts, Math.random());
