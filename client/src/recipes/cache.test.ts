@@ -90,3 +90,31 @@ test("an observer reports a new value of the same leader", async () => {
   replace();
   expect((await observer.next()).value).toBe("host:2");
 });
+
+test.each([
+  ["a transaction", false],
+  ["a new read of all keys", true],
+])("a loop over the values of a cache sees one revision while %s changes them", async (_, isState) => {
+  const group = (revision: bigint, texts: Record<string, string>) => {
+    const events = Object.entries(texts).map(([key, text]) => {
+      const keyValue = { key: bytesFrom(key), value: bytesFrom(text), modRevision: revision };
+      return { ...keyValue, keyValue, revision };
+    });
+    return { events, isState: revision === 1n || isState, partial: false, revision };
+  };
+  const loopBegun = Promise.withResolvers<void>();
+  async function* changes(): AsyncGenerator<unknown> {
+    yield group(1n, { ada: "50", bob: "50" });
+    await loopBegun.promise;
+    yield group(2n, { ada: "0", bob: "100" });
+    await new Promise(() => {});
+  }
+  const cache = await PrefixCache.open({ watch: () => ({ changes }) } as unknown as Keyspace);
+  const texts: string[] = [];
+  for (const { value } of cache.values()) {
+    texts.push(textFrom(value));
+    loopBegun.resolve();
+    await cache.reached(2n);
+  }
+  expect(texts).toEqual(["50", "50"]);
+});

@@ -74,10 +74,10 @@ export class PrefixCache {
     return keyValue === undefined ? undefined : new TextDecoder().decode(keyValue.value);
   }
 
-  /** The key-values in no particular order. */
+  /** The key-values of the present revision, in no particular order. A loop over them does not see later changes. */
   values(): IterableIterator<KeyValue> {
     this.#check();
-    return this.#keyValues.values();
+    return [...this.#keyValues.values()].values();
   }
 
   /**
