@@ -56,6 +56,10 @@ export class KeyScope {
     if (rangeEnd !== undefined && isToEnd) {
       throw invalidField("toEnd", "is not allowed together with rangeEnd");
     }
+    // An empty end would select one key here, but all further keys in a range.
+    if (rangeEnd !== undefined && bytesFrom(rangeEnd, "rangeEnd").length === 0) {
+      throw invalidField("rangeEnd", "must not be empty: leave it out for one key, or use toEnd");
+    }
     const first = ownBytes(this.outer(key), "key");
     const end = isToEnd ? prefixEnd(this.prefix) : noBytes;
     return {

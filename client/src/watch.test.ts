@@ -264,3 +264,14 @@ test("a client that does nothing but watch learns the members, and goes on at on
     break;
   }
 });
+
+test.each(["", "app/"])(
+  "a watch and a compare refuse an empty rangeEnd within the prefix %j, instead of taking one key",
+  async (prefix) => {
+    const store = clientOf([await replica()]).prefix(prefix);
+    const keys = { key: "m", rangeEnd: "" };
+    expect(() => store.watch(keys)).toThrow("rangeEnd must not be empty");
+    const error = await failure(store.txn({ compares: [{ ...keys, exists: false }] }));
+    expect(error).toMatchObject({ reason: "invalid-argument", facts: { subject: "rangeEnd" } });
+  },
+);
