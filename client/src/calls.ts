@@ -9,12 +9,12 @@ import {
   tracingField,
 } from "./client-options.ts";
 import { type Endpoint, Endpoints } from "./endpoints.ts";
-import { RstoreError } from "./errors.ts";
+import { RstoreError, withCallerStack } from "./errors.ts";
 import { followSuccessor } from "./follow-successor.ts";
 import { Lane } from "./lane.ts";
 import { Leases } from "./leases.ts";
 import { Outages } from "./outage.ts";
-import { PendingOperation } from "./pending-operation.ts";
+import { type OperationAnswer, PendingOperation } from "./pending-operation.ts";
 import { type ClusterOptions, inCluster } from "./same-cluster.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import type { ClientTracing } from "./tracing/types.ts";
@@ -115,7 +115,13 @@ export class Calls {
     const { signal, requestId, [inCluster]: cluster } = options;
     const span = this.#tracingOf(options)?.call(kind);
     const pending = new PendingOperation(operation, { timeoutMs, requestId, span, cluster });
-    const { result, header } = await this.#add(this.#lanes[lane], pending, signal);
+    let answer: OperationAnswer;
+    try {
+      answer = await this.#add(this.#lanes[lane], pending, signal);
+    } catch (error) {
+      throw withCallerStack(error);
+    }
+    const { result, header } = answer;
     if (result.case === kind) return { value: result.value as ResultOf<Case>, header };
     throw new RstoreError("internal", `the replica answered with a result of another type (${result.case})`, {
       outcome: "unknown",

@@ -49,6 +49,16 @@ export class RstoreError extends Error {
   }
 }
 
+/**
+ * Copies an error that was made by a timer or for a shared request, whose stack has no function of the program. Call it
+ * in the async function that the program awaits: the stack of the copy then names the callers.
+ */
+export function withCallerStack(error: unknown): unknown {
+  if (!(error instanceof RstoreError)) return error;
+  const { reason, message, outcome, facts, cause } = error;
+  return new RstoreError(reason, message, { outcome, facts, cause });
+}
+
 export const loginSubject = "login";
 export const connectionSubject = "connection";
 /** The subject of an error for which `isConnectionError` holds, if the connection was to a peer port. */

@@ -2,7 +2,7 @@ import { jsonFrom, mapKeyFrom, textFrom } from "./bytes.ts";
 import { countField, invalidField, jsonField } from "./call-fields.ts";
 import { refuseOptions, timeoutField } from "./call-options.ts";
 import { timeoutText, withWholeTime } from "./error-texts.ts";
-import { RstoreError } from "./errors.ts";
+import { RstoreError, withCallerStack } from "./errors.ts";
 import { ownBytes } from "./key-scope.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { checkNames } from "./known-names.ts";
@@ -189,11 +189,12 @@ export class Transaction {
     }
   }
 
-  /** Records the error of a read, and returns it. */
+  /** Records the error of a read, and returns the error to throw. */
   #failed(error: unknown): unknown {
     this.#failedRead ??= { error };
     if (error instanceof RstoreError && error.reason === "compacted") this.#compacted ??= error;
-    return error;
+    // Later reads also wait for the first one, and a stack ends at a promise that several functions await.
+    return withCallerStack(error);
   }
 }
 

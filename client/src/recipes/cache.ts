@@ -2,7 +2,7 @@ import { anySignal } from "../any-signal.ts";
 import { bytesFrom, mapKeyFrom } from "../bytes.ts";
 import { revisionField, storeField, taskField } from "../call-fields.ts";
 import { asyncDispose, dispose } from "../disposal.ts";
-import { RstoreError } from "../errors.ts";
+import { RstoreError, withCallerStack } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames } from "../known-names.ts";
 import type { BytesLike, KeyValue, WatchEvent } from "../types.ts";
@@ -110,7 +110,7 @@ export class PrefixCache {
 
   /** If the watch has failed, the cache throws its error instead of returning old values. */
   #check(): void {
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#failure !== undefined) throw withCallerStack(this.#failure);
   }
 
   async #run(): Promise<never> {

@@ -2,7 +2,7 @@ import { anySignal } from "../any-signal.ts";
 import { textFromUtf8 } from "../bytes.ts";
 import { nameField, storeField, taskField } from "../call-fields.ts";
 import { timeoutField } from "../call-options.ts";
-import { RstoreError } from "../errors.ts";
+import { RstoreError, withCallerStack } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { checkNames, checkOperationNames } from "../known-names.ts";
 import type { Lease } from "../leases.ts";
@@ -147,7 +147,7 @@ export async function takeTurn<T>(
     // A waiting client retries during an outage, because the holder may be gone when the store is back.
     return await wait.run(attempt, () => isWaiting, either);
   } catch (error) {
-    if (late.signal.aborted) throw late.signal.reason;
+    if (late.signal.aborted) throw withCallerStack(late.signal.reason);
     if (hasRun || !(error instanceof RstoreError) || error.outcome !== "unknown") throw error;
     // The uncertain write is the lease or the place in the line. Without this hint it looks like a write of the task.
     const { reason, outcome, facts } = error;
