@@ -1,7 +1,8 @@
+import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { parseAllDocuments, visit } from "yaml";
+import { parse, parseAllDocuments, visit } from "yaml";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { chartFolder, helm, renderChart } from "./chart.ts";
 
@@ -179,6 +180,15 @@ describe("the rendered chart", () => {
     expect(await notes("https://registry.example/a")).toContain("remove the scheme");
     expect(await notes("registry.example/Team/a")).toContain("lower case");
     expect(await notes("my.Registry:5000/team/a")).not.toContain("WARNING");
+  });
+
+  it("prints commands for a first store that work when they are pasted into a shell", async () => {
+    const output = await helm("install", "rstore", chartFolder, "--dry-run=client", "--kubeconfig=/dev/null");
+    const [commands] = /^ *kubectl apply.*--watch$/ms.exec(output.split("NOTES:")[1]!)!;
+    const kubectl = 'kubectl() { if [ "$1" = apply ]; then cat; else echo "# $1"; fi; }';
+    const printed = execFileSync("sh", ["-c", `${kubectl}\n${commands}`], { encoding: "utf8" });
+    expect(printed).toMatch(/\n# get\n$/);
+    expect(parse(printed)).toMatchObject({ kind: "ReplicatedStore", spec: { replicas: 3 } });
   });
 
   it("warns that existing stores outside watchNamespaces keep their last status", async () => {
