@@ -44,6 +44,22 @@ async function fill(at: FakeReplica): Promise<void> {
 }
 
 describe("export and import", () => {
+  test("copy the keys through `kubectl exec -t`, which joins both outputs and adds carriage returns", async () => {
+    await fill(from);
+    const { stdout, stderr } = await rstore(from, ["export"], { stdoutIsTTY: true, stderrIsTTY: true });
+    const stdin = `${stdout}${stderr}`.replaceAll("\n", "\r\n");
+    expect(await rstore(to, ["import"], { stdin })).toMatchObject({ code: 0 });
+    expect(await keysOf(to)).toEqual(values);
+  });
+
+  test.each([{ stdoutIsTTY: true }, { stderrIsTTY: true }])(
+    "count the keys with only %o",
+    async (terminal) => {
+      await fill(from);
+      expect((await rstore(from, ["export"], terminal)).stderr).toContain("exported 4 keys");
+    },
+  );
+
   test("copy every key and value to another store, including bytes that are not text", async () => {
     await fill(from);
     await clientOf([from]).put(Buffer.of(0xff), Buffer.of(0, 0xfe));

@@ -85,11 +85,8 @@ async function exportWith(
     throw new CliError(exitCodes.usage, message);
   }
   const sink = file === undefined ? new TextSink(context.io.stdout) : await openExport(file, before.bytes);
-  const bar = new ProgressBar(
-    context.io,
-    "exporting",
-    file === undefined && context.io.stdout.isTTY === true,
-  );
+  const isOnTerminal = file === undefined && context.io.stdout.isTTY === true;
+  const bar = new ProgressBar(context.io, "exporting", isOnTerminal);
   const timeoutMs = Math.max(patienceMs, context.options.timeout);
   // Any member that has this revision returns the same state, so a serializable read is sufficient.
   const all = { ...keys, revision, minRevision: revision, consistency: "serializable", timeoutMs } as const;
@@ -113,6 +110,8 @@ async function exportWith(
   } finally {
     bar.clear();
   }
+  // `kubectl exec -t … > file` saves both outputs of a terminal, and an import would refuse the summary.
+  if (isOnTerminal && context.io.stderr.isTTY === true) return;
   const which = begun === undefined ? "" : "the remaining ";
   context.progress(`exported ${which}${numberText(count)} ${plural(count, "key")} at revision ${revision}`);
 }
