@@ -47,6 +47,17 @@ describe("keys", () => {
     expect((await rstore(at("get", "--encoding", "base64", "AP8="))).stdout).toBe("wN4=\n");
   });
 
+  test.each([
+    ["import", 1],
+    ["put a", 0],
+    ["txn", 2],
+    ["user add ada", 2],
+    ["access set-issuer https://a.example --audience a", 2],
+  ])("%s without input says that `kubectl exec` needs -i", async (command, code) => {
+    const run = await rstore(at(...command.split(" ")), { stdin: "" });
+    expect(run).toMatchObject({ code, stderr: expect.stringContaining("only with -i") });
+  });
+
   test("a missing value is an error on a terminal; empty input is stored as in 0.1.0, with a warning", async () => {
     const missing = await rstore(at("put", "a"));
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining("give a value") });

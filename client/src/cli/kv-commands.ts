@@ -18,6 +18,7 @@ import {
 import { CliError, exitCodes } from "./exit-codes.ts";
 import { json, table } from "./output.ts";
 import { plainGet } from "./plain-get.ts";
+import { execInputAdvice } from "./standard-input.ts";
 import { TextSink } from "./text-sink.ts";
 
 function withReadOptions(command: Command): Command {
@@ -153,7 +154,9 @@ async function valueFrom(context: CommandContext, text: string | undefined): Pro
   const value = await readInput(io);
   // An empty variable in a script leads here by mistake. It is no error, because scripts for 0.1.0 pipe empty files.
   if (value.length === 0)
-    context.progress('the value is empty, because standard input is: give "" or - if you mean that');
+    context.progress(
+      `the value is empty, because standard input is: give "" or - if you mean that. ${execInputAdvice}`,
+    );
   return value;
 }
 

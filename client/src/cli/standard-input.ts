@@ -4,6 +4,9 @@ import { Readable } from "node:stream";
 import { isatty } from "node:tty";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
+/** For messages about empty input. A command in a container can't tell it from input that was not passed on. */
+export const execInputAdvice = "`kubectl exec` and `docker exec` pass input on only with -i";
+
 /** Standard input. If it can't be read, the first read fails with a message that says why. */
 export function openStandardInput(): Readable {
   const problem = inputProblem();

@@ -16,6 +16,7 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
 import { readPassword } from "../read-password.ts";
 import { checkName } from "../script-values.ts";
+import { execInputAdvice } from "../standard-input.ts";
 import { keysText, permissionFrom, type RangeFlags, rightText } from "./key-permission.ts";
 import { keySetFrom } from "./key-set.ts";
 
@@ -70,8 +71,11 @@ export async function setPassword(context: CommandContext, user: string): Promis
 
 async function newPassword({ io }: CommandContext, user: string): Promise<string> {
   const password = await readPassword(io, `new password of ${user}`);
-  if (password === "")
-    throw new CliError(exitCodes.usage, "the password is empty: it is the first line of standard input");
+  if (password === "") {
+    const advice =
+      io.stdin.isTTY === true ? "" : `: it is the first line of standard input. ${execInputAdvice}`;
+    throw new CliError(exitCodes.usage, `the password is empty${advice}`);
+  }
   if (io.stdin.isTTY === true && (await readPassword(io, "the same again")) !== password) {
     throw new CliError(exitCodes.usage, "the passwords differ");
   }
@@ -172,7 +176,13 @@ export async function setIssuer(
 ): Promise<void> {
   checkName("the issuer", issuer);
   checkName("--audience", audience);
-  const keys = keySetFrom(file === "-" ? await readInput(context.io) : readKeys(context, file));
+  const bytes = file === "-" ? await readInput(context.io) : readKeys(context, file);
+  if (file === "-" && bytes.length === 0) {
+    const message =
+      "standard input has no JSON Web Key Set, as `kubectl get --raw /openid/v1/jwks` prints it";
+    throw new CliError(exitCodes.usage, `${message}. ${execInputAdvice}`);
+  }
+  const keys = keySetFrom(bytes);
   await change(
     context,
     { case: "setIssuer", value: { issuer, audience, keys } },

@@ -8,6 +8,7 @@ import type { CommandContext } from "../context.ts";
 import { printable } from "../encoding.ts";
 import { CliError, exitCodeFrom, exitCodes, KeyError } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
+import { execInputAdvice } from "../standard-input.ts";
 import { lineError, textLines } from "../text-lines.ts";
 import { ImportCluster } from "./import-cluster.ts";
 import { JoinedExports, unfinishedMax } from "./joined-exports.ts";
@@ -141,8 +142,13 @@ async function readInto(
     bar.clear();
   }
   // The export of an empty store has two lines, so an empty file is an error.
-  if (lastLine === 0)
-    throw new CliError(exitCodes.error, `${name} is empty: the export that wrote it has failed`);
+  if (lastLine === 0) {
+    const cause =
+      options.file === undefined
+        ? `the export has failed, or did not reach this command. ${execInputAdvice}`
+        : "the export that wrote it has failed";
+    throw new CliError(exitCodes.error, `${name} is empty: ${cause}`);
+  }
   if (options.fromLine > lastLine + 1) {
     throw new CliError(
       exitCodes.usage,

@@ -2,6 +2,7 @@ import type { KeyValue, Txn, TxnOperation, TxnOperationResult, TxnRun } from "..
 import type { CommandContext } from "../context.ts";
 import { type Encoding, jsonFromKeyValue, printable } from "../encoding.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
+import { execInputAdvice } from "../standard-input.ts";
 import { lineError, textLines } from "../text-lines.ts";
 import { parseJsonTxn } from "./parse-json-txn.ts";
 import { type Section, TxnLines } from "./parse-txn.ts";
@@ -71,7 +72,10 @@ async function readTxn(context: CommandContext, isInteractive: boolean): Promise
   }
   if (isEmpty) {
     const example = `printf '%s\\n' 'mod("a") = "0"' '' 'put a 1' '' | rstore txn`;
-    throw new CliError(exitCodes.usage, `give a transaction on standard input: ${example}`);
+    throw new CliError(
+      exitCodes.usage,
+      `standard input has no transaction. ${execInputAdvice}. Example: ${example}`,
+    );
   }
   return json === undefined ? lines.txn : parseJsonTxn(json.join("\n"));
 }
