@@ -15,7 +15,10 @@ export function explainRejected(view: View, slots: readonly number[]): Finding |
     return slot?.replica === undefined && slot?.warning !== undefined;
   });
   if (rejected.length === 0) return undefined;
-  const message = `Kubernetes refuses to create the pods of ${describeSlots(view, rejected)}: correct spec, or the quotas and admission policies of the namespace`;
+  const advice = rejected.every((index) => view.slot(index)?.claim?.deleting === true)
+    ? "a deleted claim stays while another pod or a finalizer keeps it, which `kubectl describe pvc` shows. Its data may be deleted when that pod ends"
+    : "correct spec, or the quotas and admission policies of the namespace";
+  const message = `Kubernetes refuses to create the pods of ${describeSlots(view, rejected)}: ${advice}`;
   return trouble("PodRejected", message);
 }
 

@@ -267,7 +267,7 @@ const degraded = {
     meaning:
       "Kubernetes refuses to create the pod or its claim, for example because of a quota or an admission policy. The message has the refusal.",
     action:
-      "Correct the spec, or permit the pod. The operator makes Kubernetes try again every half a minute.",
+      "Correct the spec, or permit the pod. The operator makes Kubernetes try again every half a minute. If the claim is being deleted, see [Replace a member](../guide/running.md#replace-a-member).",
   },
   PodConfigurationError: {
     meaning: "The container can't be created.",

@@ -12,6 +12,20 @@ conditions:
   Progressing: "True StartingReplicas: replicas are being started"
   Degraded: "True PodRejected: Kubernetes refuses to create the pods of slot 1 (rejected: exceeded quota: small): correct spec, or the quotas and admission policies of the namespace"
 ---
+title: "the pod of a member is gone, and another pod keeps its deleted claim"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 40, replica: none, kept: true, claim: deleting, warning: "pvc data-store-1 is being deleted" }
+    - { says: member c }
+steps:
+  - "startSlot 1 # the slot needs a replica"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True StartingReplicas: replicas are being started"
+  Degraded: "True PodRejected: Kubernetes refuses to create the pods of slot 1 (rejected: pvc data-store-1 is being deleted): a deleted claim stays while another pod or a finalizer keeps it, which `kubectl describe pvc` shows. Its data may be deleted when that pod ends"
+---
 title: "the pod of a member does not start, and Kubernetes has said why"
 given:
   configuration: { voters: a b c, dead: b }
