@@ -696,7 +696,7 @@ spec:
                             type: integer
                             format: int64
                     topologySpreadConstraints:
-                      description: "As in a Pod. Absent: spread over nodes and over zones where possible. An empty list: no spreading."
+                      description: "As in a Pod: a constraint without `labelSelector` spreads nothing. Absent: spread over nodes and over zones where possible. An empty list: no spreading."
                       maxItems: 8
                       type: array
                       items:
@@ -1308,7 +1308,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                         folder:
-                          description: "A folder of the volume. Absent: the whole volume."
+                          description: "A folder of the volume, such as `prod/example`: without spaces, and without a leading slash or dot. Absent: the whole volume."
                           type: string
                           maxLength: 253
                           pattern: ^[^/.\s][^\s]*$
@@ -1442,7 +1442,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                         folder:
-                          description: "A folder of the volume. Absent: the whole volume."
+                          description: "A folder of the volume, such as `prod/example`: without spaces, and without a leading slash or dot. Absent: the whole volume."
                           type: string
                           maxLength: 253
                           pattern: ^[^/.\s][^\s]*$

@@ -31,7 +31,9 @@ const volumeSchema = z
       .max(253)
       .regex(/^[^/.\s][^\s]*$/)
       .optional()
-      .describe("A folder of the volume. Absent: the whole volume."),
+      .describe(
+        "A folder of the volume, such as `prod/example`: without spaces, and without a leading slash or dot. Absent: the whole volume.",
+      ),
   })
   .describe("A PersistentVolumeClaim in the namespace of the store, which you create.");
 

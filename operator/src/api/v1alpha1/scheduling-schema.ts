@@ -83,7 +83,7 @@ export const schedulingSchema = z
       .max(8)
       .optional()
       .describe(
-        "As in a Pod. Absent: spread over nodes and over zones where possible. An empty list: no spreading.",
+        "As in a Pod: a constraint without `labelSelector` spreads nothing. Absent: spread over nodes and over zones where possible. An empty list: no spreading.",
       ),
     priorityClassName: z.string().max(253).optional().describe("PriorityClass of the pods."),
   })
