@@ -75,6 +75,10 @@ describe("keys", () => {
     expect(await hint("ls")).toBe("(Did you mean range?)");
     expect(await hint("gte", "a")).toBe("(Did you mean get?)");
     expect(await hint("get", "--prefix", "a")).toBe("(Did you mean rstore range --prefix?)");
+    expect(await hint("import", "--cacert", "ca.crt")).toBe(
+      "(Did you mean --etcd-cacert for the etcd, or --ca-file for rstore?)",
+    );
+    expect(await hint("import", "--key=client.key")).toContain("--etcd-key for the etcd, or --key-file");
     expect(await hint("constructor")).toBe("(add --help for the usage)");
     expect(await hint("put", "a", "-----BEGIN CERTIFICATE-----\\nMII")).toContain(
       "`rstore put -- KEY VALUE`",

@@ -40,3 +40,19 @@ export function hintPrefix(message: string): string {
   const hint = "(the prefix follows the option, as in: rstore range --prefix users/)";
   return message.startsWith("error: option '--prefix") ? `${message}${hint}\n` : message;
 }
+
+/** The flags of etcdctl for TLS, each with the flags of the import for the etcd and for rstore. */
+const tlsFlags: Readonly<Record<string, readonly [string, string]>> = {
+  cacert: ["--etcd-cacert", "--ca-file"],
+  cert: ["--etcd-cert", "--cert-file"],
+  key: ["--etcd-key", "--key-file"],
+};
+
+/** Users copy the flags of etcdctl to the import, which connects to two stores. */
+export function hintEtcdFlag(message: string): string {
+  const unknown = /^(error: unknown option '--(cacert|cert|key)(?:=.*)?')(\n\(Did you mean [^)]*\))?/;
+  return message.replace(unknown, (_, error, name) => {
+    const [forEtcd, forStore] = tlsFlags[name]!;
+    return `${error}\n(Did you mean ${forEtcd} for the etcd, or ${forStore} for rstore?)`;
+  });
+}

@@ -239,6 +239,16 @@ test("the error for a denied read names the user of the login, and is not retrie
   );
 });
 
+test("the error for a failed login says where the name ends, if --etcd-user has several colons", async () => {
+  const url = await closedUrl();
+  const text = "etcdserver: authentication failed, invalid user ID or password";
+  const failureOf = (user: string) =>
+    clientOf(url, { user }).recover(new ConnectError(text, Code.InvalidArgument), 0);
+  await expect(failureOf("system:reader:secret")).rejects.toThrow("the name ends at the first colon");
+  await expect(failureOf("system:reader:secret")).rejects.not.toThrow("secret");
+  await expect(failureOf("root:secret")).rejects.toThrow(/or password$/);
+});
+
 test("the error for a denied read names the certificate if there is no login", async () => {
   const authority = await createTestAuthority();
   onTestFinished(() => authority.close());

@@ -216,6 +216,7 @@ export class EtcdClient {
     const reason = problemOf(error);
     const hints: Advice = [
       [denied, deniedAdvice(this.#user?.name, this.#options)],
+      ...(this.#user?.password.includes(":") ? colonAdvice : []),
       ...advice,
       ...(this.#hasAnswered ? [] : addressAdvice(url)),
     ];
@@ -332,6 +333,14 @@ const advice: Advice = [
   [
     /from its clients/,
     ": give one by --etcd-cert and --etcd-key. It must permit client authentication, and its file must include any intermediate certificates",
+  ],
+];
+
+/** With `--password`, etcdctl logs in as a user whose name has a colon. */
+const colonAdvice: Advice = [
+  [
+    /authentication failed/,
+    ": in --etcd-user, the name ends at the first colon. If the user's name has a colon, give another user, or the user's certificate by --etcd-cert",
   ],
 ];
 
