@@ -29,7 +29,8 @@ export const knownDifferences: readonly KnownDifference[] = [
     call: "Watch, LeaseKeepAlive as JSON: several requests in one body",
     etcd: "answers all of them",
     rstore: "`InvalidArgument`",
-    reason: "No program is known that sends them. Each may have a call of its own.",
+    reason:
+      "No program is known that sends them. Each watch and renewal may have a call of its own. Instead of a `progress_request`, set `progress_notify`.",
   },
   {
     call: 'JSON: text after the request, a body of only spaces, or an integer as `"1.0"`',
