@@ -43,6 +43,7 @@ describe("Range", () => {
     expect(await range({ limit: 4n })).toEqual({ keys: "a,b,c,d", count: 4, more: false });
     expect(await range({ minModRevision: revision })).toEqual({ keys: "d", count: 4, more: false });
     expect(await range({ countOnly: true })).toEqual({ keys: "", count: 4, more: false });
+    expect(await range({ countOnly: true, keysOnly: true })).toEqual({ keys: "", count: 4, more: false });
   });
 
   it("counts the remaining keys for each page at an old revision", async () => {

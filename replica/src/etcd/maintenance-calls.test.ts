@@ -29,3 +29,38 @@ it("HashKV for an earlier revision reports the current revision in its header", 
   const answer = await callsOfBusyStore().hashKV(create(HashKVRequestSchema, { revision: 3n }), call);
   expect(answer).toMatchObject({ header: { revision: 7n }, hashRevision: 3n });
 });
+
+/** The status of member 1, which has applied 7 of 9 committed entries. */
+function statusOf({ role = "follower", leaderId = 2n, isFull = false }) {
+  const api = {
+    answerState: () => ({ clusterId: 1n, memberId: 1n, term: 3n, revision: 5n, leaderId }),
+    status: () => ({ role, commitIndex: 9n, appliedIndex: 7n, storeBytesUsed: 4096, storeBytesQuota: 8192 }),
+  };
+  const parts = { api, config: { dataDir: "unused" }, isFull: () => isFull };
+  return new MaintenanceCalls(parts as unknown as EtcdParts).status();
+}
+
+it("Status reports the leader, the indexes and the sizes of the member", () => {
+  expect(statusOf({})).toMatchObject({
+    leader: 2n,
+    raftTerm: 3n,
+    raftIndex: 9n,
+    raftAppliedIndex: 7n,
+    dbSize: 4096n,
+    dbSizeInUse: 4096n,
+    dbSizeQuota: 8192n,
+  });
+});
+
+it("Status reports whether the member is a learner", () => {
+  expect(statusOf({ role: "learner" }).isLearner).toBe(true);
+  expect(statusOf({ role: "follower" }).isLearner).toBe(false);
+});
+
+it("Status lists a missing leader and the alarm NOSPACE as errors (etcd#9163)", () => {
+  const [noLeader, noSpace] = ["etcdserver: no leader", "memberID:1 alarm:NOSPACE "];
+  expect(statusOf({}).errors).toEqual([]);
+  expect(statusOf({ leaderId: 0n }).errors).toEqual([noLeader]);
+  expect(statusOf({ isFull: true }).errors).toEqual([noSpace]);
+  expect(statusOf({ leaderId: 0n, isFull: true }).errors).toEqual([noLeader, noSpace]);
+});

@@ -63,7 +63,10 @@ function show({ watchId, created, canceled, compactRevision, cancelReason, event
     canceled ? "canceled" : "",
     compactRevision === 0n ? "" : `compacted ${compactRevision}`,
     cancelReason,
-    ...events.map(({ kv, type }) => `${type === 0 ? "put" : "delete"} ${Buffer.from(kv!.key)}`),
+    ...events.flatMap(({ kv, prevKv, type }) => [
+      `${type === 0 ? "put" : "delete"} ${Buffer.from(kv!.key)}`,
+      prevKv === undefined ? "" : `was ${Buffer.from(prevKv.value)}`,
+    ]),
   ];
   return [watchId, ...parts.filter((part) => part !== "")].join(" ");
 }
@@ -107,6 +110,19 @@ describe.each([true, false])("etcd's streams (fast path: %s)", (fastPath) => {
     stream.send({ requestUnion: { case: "progressRequest", value: {} } });
     await stream.expect("-1");
     stream.close();
+  });
+
+  it("sends the previous value with a put and with a delete, which Kubernetes needs", async () => {
+    const key = bytes("previous");
+    const stream = new WatchStream(etcd, create("previous", { prevKv: true }));
+    onTestFinished(() => stream.close());
+    await stream.expect("0 created");
+    await etcd.kv.put({ key, value: bytes("first") });
+    await stream.expect("0 put previous");
+    await etcd.kv.put({ key, value: bytes("second") });
+    await stream.expect("0 put previous was first");
+    await etcd.kv.deleteRange({ key });
+    await stream.expect("0 delete previous was second");
   });
 
   it("skips the ids that the caller has chosen when it assigns one", async () => {

@@ -110,6 +110,15 @@ it("an earlier call for an election does not bring its old value back", async ()
   expect(Buffer.from(kv!.value).toString()).toBe("new");
 });
 
+it("the oldest candidate leads, even if the key of a later one sorts first", async () => {
+  const name = bytes("seniority");
+  for (const ID of [1n, 2n]) await etcd.lease.leaseGrant({ ID, TTL: 600n });
+  await etcd.election.campaign({ name, lease: 2n });
+  const later = await wait("seniority", 1n);
+  onTestFinished(later.cancel);
+  expect((await etcd.election.leader({ name })).kv).toMatchObject({ lease: 2n });
+});
+
 it("a leader that proclaims without naming its lease still ends with the lease", async () => {
   const lease = await grant();
   const { leader } = await etcd.election.campaign({ name: bytes("election"), lease });
