@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -180,6 +180,26 @@ test("on an older Node, the command line ends when its launcher is killed", asyn
   child.kill("SIGKILL");
   await expect.poll(() => isAlive(inner!), { timeout: 10_000 }).toBe(false);
 });
+
+const corePattern = "/proc/sys/kernel/core_pattern";
+const dumpsIntoFolder = existsSync(corePattern) && readFileSync(corePattern, "utf8").startsWith("core");
+
+test.skipIf(announced(!dumpsIntoFolder && 'it needs Linux with "sysctl kernel.core_pattern=core"'))(
+  "on an older Node, the launcher of a program that aborts writes no core dump of its own",
+  async () => {
+    const cwd = mkdtempSync(join(tmpdir(), "rstore-core-"));
+    onTestFinished(() => rmSync(cwd, { recursive: true }));
+    const argv = ["--core=unlimited", process.execPath, "--no-strip-types", rstore, ...waiting];
+    const child = spawn("prlimit", argv, { cwd });
+    started.push(child);
+    await expect.poll(() => childrenOf(child.pid!).length, { timeout: 10_000 }).toBe(1);
+    const [inner] = childrenOf(child.pid!);
+    spawnSync("prlimit", ["--core=0", `--pid=${inner}`]);
+    process.kill(inner!, "SIGABRT");
+    expect(await once(child, "close")).toEqual([null, "SIGABRT"]);
+    expect(readdirSync(cwd)).toEqual([]);
+  },
+);
 
 test.skipIf(announced(!existsSync("/dev/full") && "they need /dev/full"))(
   "a failed write to standard output is an error without a stack trace",
