@@ -168,6 +168,25 @@ describe("a directory", () => {
   });
 });
 
+it("an original that comes back after its copy has run says what to do (B2)", async () => {
+  const cluster = await clusterForTest(3);
+  const follower = await cluster.follower();
+  await follower.stop();
+  const original = `${follower.dataDir}.original`;
+  cpSync(follower.dataDir, original, { recursive: true });
+  await follower.start();
+  await follower.ready();
+  await follower.stop();
+  follower.wipe();
+  cpSync(original, follower.dataDir, { recursive: true });
+  await follower.start();
+  await eventually("the status has the advice", async () =>
+    (await follower.status()).problems.some((problem) =>
+      /old copy: .* replace it with an empty member/.test(problem),
+    ),
+  );
+});
+
 describe("a copied directory that is started while the original runs", () => {
   const metricsOf = async ({ metricsUrl }: ReplicaProcess) => (await fetch(`${metricsUrl}/metrics`)).text();
 

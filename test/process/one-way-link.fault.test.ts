@@ -48,7 +48,7 @@ it("health --members names a follower that can't connect to the other follower, 
     links.heal();
     links.refuse(from!.name, to!.name);
     const { code, stdout } = await health();
-    return code === 6 && stdout.includes(`has no connection to member ${to!.name},`);
+    return code === 6 && stdout.includes(`to member ${to!.name}, so an election may fail: check firewalls`);
   });
 
   links.heal();

@@ -206,7 +206,7 @@ test("health --members names a missing connection between members that have othe
     fake.hooks.maintenance = { status: () => status };
   }
   const run = await runCli(["--endpoints", fakes[0]!.url, "--timeout", "3s", "health", "--members"]);
-  expect(run.stdout).toContain("quota; has no connection to member r2,");
+  expect(run.stdout).toContain("quota; has no connection to member r2, so an election may fail\n");
 });
 
 describe("if members share a client URL", () => {

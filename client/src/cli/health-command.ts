@@ -108,12 +108,14 @@ async function withMissingLinks(context: CommandContext, asked: readonly Health[
   );
 }
 
-function linkProblems({ disconnectedVoters }: ReplicaStatus, asked: readonly Health[]): string[] {
+function linkProblems({ disconnectedVoters, problems }: ReplicaStatus, asked: readonly Health[]): string[] {
+  // Another problem may be the cause, such as a disk that peers refuse.
+  const advice = problems.length === 0 ? ": check firewalls, DNS and certificates for its peer port" : "";
   const serving = asked.filter(({ error }) => error === undefined).flatMap(({ status }) => status ?? []);
   return disconnectedVoters.flatMap((id) => {
     const voter = serving.find(({ header }) => header.memberId === id);
     if (voter !== undefined) {
-      return `has no connection to member ${voter.name || idText(id)}, so an election may fail: check firewalls, DNS and certificates for its peer port`;
+      return `has no connection to member ${voter.name || idText(id)}, so an election may fail${advice}`;
     }
     // A voter that is down fails its own check, unless another member answers at its client URL.
     if (serving.length < asked.length) return [];

@@ -3,6 +3,10 @@ import type { PeerRefusal } from "../transport/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 
+/** The problem of a replica whose disk is refused, and its solution. */
+export const DISK_REFUSED =
+  "peers refuse the disk as an old copy: if the others are a majority, replace it with an empty member";
+
 /**
  * Remembers whether peers refuse this member, because its disk is an old copy (B2) or because another process of the
  * same member is running. Peers repeat this at each attempt to connect.

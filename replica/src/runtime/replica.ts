@@ -12,7 +12,7 @@ import { FAILED_DISK_ADVICE } from "../storage/io-error.ts";
 import type { Clock } from "./clock.ts";
 import type { PeerCluster } from "./clusters-at.ts";
 import type { ReplicaConfig } from "./config.ts";
-import type { DiskRefusals } from "./disk-refusals.ts";
+import { DISK_REFUSED, type DiskRefusals } from "./disk-refusals.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { HistoryReader } from "./history-reader.ts";
 import type { Lifecycle } from "./lifecycle.ts";
@@ -159,7 +159,7 @@ export class Replica implements ReplicaApi, StateReads {
   /** All problems of the replica, including those that do not make it unready. */
   problems(): readonly string[] {
     const disk = this.#parts.disk.problems();
-    const refused = this.#isDiskRefused ? "peers refuse the disk as an old copy" : undefined;
+    const refused = this.#isDiskRefused ? DISK_REFUSED : undefined;
     const other = this.otherProcess();
     const { resetting } = this.#lifecycle;
     const isLeaking = !resetting && this.#lifecycle.directory.snapshots.storeLeaksPages;
