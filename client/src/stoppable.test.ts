@@ -34,15 +34,18 @@ describe.each<[string, (client: Client) => AsyncGenerator<unknown, void, undefin
     stream.destroy(error);
     await expect.poll(() => [call.aborted, stream.closed]).toEqual([true, true]);
   });
-});
 
-test("a next call that waits for a change ends without an error at return", async () => {
-  const { client, watching } = await quietReplica();
-  const changes = client.watch({ key: "a" }).changes();
-  const next = changes.next();
-  await watching;
-  await changes.return();
-  expect(await next).toEqual({ done: true, value: undefined });
+  test("ends a next call that waits for a change without an error at return", async () => {
+    const { client, watching } = await quietReplica();
+    const iterator = iterate(client);
+    // `leaders` first reports that nobody leads.
+    const rest = (async () => {
+      while ((await iterator.next()).done !== true);
+    })();
+    await watching;
+    await iterator.return();
+    await expect(rest).resolves.toBeUndefined();
+  });
 });
 
 test.each<[string, (second: AsyncGenerator<unknown, void, undefined>) => unknown]>([

@@ -110,7 +110,9 @@ export class PrefixCache {
 
   /** If the watch has failed, the cache throws its error instead of returning old values. */
   #check(): void {
-    if (this.#failure !== undefined) throw withCallerStack(this.#failure);
+    if (this.#failure === undefined) return;
+    // A caller recognizes the reason of its own signal by identity, as `leaders` does.
+    throw this.#failure === this.#options.signal?.reason ? this.#failure : withCallerStack(this.#failure);
   }
 
   async #run(): Promise<never> {
