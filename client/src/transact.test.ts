@@ -148,3 +148,20 @@ test("a transaction is repeated if its function catches the error of a compacted
   };
   expect(await transact(store, increment, { timeoutMs: 600_000 })).toBe(42);
 });
+
+test("a commit with an unknown outcome is not repeated because a read that was not awaited is compacted", async () => {
+  const lost = new RstoreError("unavailable", "the connection broke", { outcome: "unknown" });
+  let leaked: Transaction;
+  const txn = vi.fn(async () => {
+    await failure(leaked.get("price"));
+    throw lost;
+  });
+  const store = { get: vi.fn().mockRejectedValue(compacted), txn } as unknown as Keyspace;
+  const work = (tx: Transaction): void => {
+    leaked = tx;
+    tx.put("stock", "1");
+  };
+  const error = await failure(transact(store, work, { timeoutMs: 600_000, attemptsMax: 2 }));
+  expect(error).toBe(lost);
+  expect(txn).toHaveBeenCalledOnce();
+});

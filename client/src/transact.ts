@@ -192,7 +192,9 @@ export class Transaction {
   /** Records the error of a read, and returns the error to throw. */
   #failed(error: unknown): unknown {
     this.#failedRead ??= { error };
-    if (error instanceof RstoreError && error.reason === "compacted") this.#compacted ??= error;
+    // A read during the commit must not cause another attempt, because the commit may be applied.
+    if (!this.#isClosed && error instanceof RstoreError && error.reason === "compacted")
+      this.#compacted ??= error;
     // Later reads also wait for the first one, and a stack ends at a promise that several functions await.
     return withCallerStack(error);
   }
