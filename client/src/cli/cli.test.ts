@@ -392,6 +392,13 @@ describe("keys", () => {
     expect(result.stdout).toContain("the write of this check changes nothing");
   });
 
+  test("watch refuses an empty --end, and names the option for no end", async () => {
+    expect(await rstore(["--endpoints", fake.url, "watch", "a", "--end", ""])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("give --to-end"),
+    });
+  });
+
   test("invalid usage is code 2, and nothing is sent", async () => {
     const before = fake.batches.length;
     for (const argv of [

@@ -43,6 +43,7 @@ ${example("rstore watch config/ --prefix", "rstore watch config/app --current --
         const message = `"${words[0]}" is an unexpected argument: use --exec to run a command, or --end to end a range`;
         throw new CliError(exitCodes.usage, message);
       }
+      if (flags.end === "") throw new CliError(exitCodes.usage, "--end is empty: for no end, give --to-end");
       const key = decodeArgument(keyText, encoding);
       const { watch } = await import("./watch/watch.ts");
       await watch(context, {
