@@ -78,6 +78,17 @@ describe("volumes grow one at a time", () => {
       "GrowingVolumes",
     ],
     ["a larger one is large enough (E16)", [{ asks: "30Gi", has: "30Gi" }, grown], undefined],
+    [
+      "not again if the storage has rounded the request up",
+      [{ asks: "20484Mi" }, {}],
+      undefined,
+      "GrowingVolumes",
+    ],
+    [
+      "20.1Gi, which Kubernetes writes in thousandths of bytes",
+      [{ ...grown, has: "21582210662400m" }],
+      undefined,
+    ],
     ["the same size in other words", [{ asks: "20480Mi", has: "21474836480" }], undefined],
     [
       "none after one that failed",

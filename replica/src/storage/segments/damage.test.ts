@@ -275,6 +275,27 @@ describe("a write to the log that fails", () => {
     expect(next).toMatchObject({ name, position: end });
   });
 
+  it("at the end of a segment is not followed by a write to the next one, which would leave a gap (B5)", async () => {
+    const written: string[] = [];
+    let failing: string | undefined;
+    const machine = withLogFiles((file, path) => {
+      const { write } = file;
+      file.write = (data, position) => {
+        written.push(path);
+        if (path !== failing) return write.call(file, data, position);
+        return Promise.reject(Object.assign(new Error("EIO"), { code: "EIO" }));
+      };
+    });
+    const { log } = await open({ machine, fatal: [] });
+    await log.append({ hardState: undefined, entries: entriesOf(121, 121) });
+    failing = written.at(-1);
+    written.length = 0;
+    // The entry does not fit, so the only write to this segment is its last frame.
+    const append = log.append({ hardState: undefined, entries: entriesOf(122, 122, 2, 16 * 1024) });
+    await expect(append).rejects.toMatchObject({ reason: "diskFailed" });
+    expect(written).toEqual([failing]);
+  });
+
   it.each([
     ["EIO", "diskFailed"],
     ["ENOSPC", "diskFull"],

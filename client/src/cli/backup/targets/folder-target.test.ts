@@ -78,6 +78,20 @@ it("a backup is not listed if the flush of its file fails", async () => {
   await sink.abort();
 });
 
+it("a backup is whole if the system takes only a part of each write, as on a disk that is filling up", async () => {
+  await using handle = await open(tmpdir());
+  const { write } = handle;
+  using spy = vi.spyOn(Object.getPrototypeOf(handle), "write");
+  spy.mockImplementation(function (this: FileHandle, bytes, offset) {
+    return Reflect.apply(write, this, [bytes, offset, 1]);
+  });
+  const target = targetForTest();
+  const sink = await target.create(entry);
+  await sink.write(Buffer.from("whole"));
+  await sink.commit();
+  expect(await readAll(target)).toBe("whole");
+});
+
 it("errors name the file", async () => {
   const target = targetForTest();
   const sink = await target.create(entry);

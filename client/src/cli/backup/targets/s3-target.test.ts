@@ -389,6 +389,17 @@ describe("backups in S3", () => {
     expect((await read()).equals(bytes)).toBe(true);
   });
 
+  it("are not continued from another object that has replaced them during the download", async () => {
+    await write(Buffer.from("first"));
+    server.cutsAt = 3;
+    server.intercept = ({ headers }) => {
+      if (headers.range === undefined) return undefined;
+      for (const path of server.objects.keys()) server.objects.set(path, Buffer.from("other"));
+      return headers["if-match"] === '"object"' ? [412, errorXml("PreconditionFailed")] : undefined;
+    };
+    await expect(read()).rejects.toThrow("PreconditionFailed");
+  });
+
   it("are downloaded whole if a proxy ends a cut answer without an error", async () => {
     const bytes = randomBytes(100_000);
     await write(bytes);
