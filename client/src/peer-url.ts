@@ -1,4 +1,5 @@
 import { probeTls } from "@rstore/proto/http2/probe-tls";
+import { isAnswerWithoutTls } from "@rstore/proto/words/connection-failure";
 import type { AttemptError } from "./attempt-error.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { isConnectionError, peerPortSubject, RstoreError } from "./errors.ts";
@@ -41,7 +42,7 @@ export function pickPeerPort(
 ): (nowMs: number, lastError?: AttemptError) => Endpoint {
   let url = callableUrl;
   return (_nowMs, lastError) => {
-    if (lastError?.message.includes("does not speak TLS")) url = givenUrl;
+    if (isAnswerWithoutTls(lastError?.cause)) url = givenUrl;
     return endpoints.at(url);
   };
 }

@@ -52,6 +52,11 @@ export function isWithoutIssuer(code: string): boolean {
   return ["untrusted", "no-issuer", "no-root"].includes(faultsByCode[code as keyof typeof faultsByCode]);
 }
 
+/** Whether the error of a socket means that the server answered a TLS handshake without TLS. */
+export function isAnswerWithoutTls(error: unknown): boolean {
+  return isError(error) && notTls.test(error.message);
+}
+
 /** Says why a connection failed. Errors of TLS are explained, because those of OpenSSL name neither cause nor remedy. */
 export function connectionFailure(error: Error, own: OwnWords = {}): string {
   // A host name with several addresses fails with one error per address, and an empty message of its own.
@@ -87,7 +92,7 @@ export function connectionFailure(error: Error, own: OwnWords = {}): string {
   if (refusesClient.test(message))
     return "it requires a certificate from its clients, and got none that it trusts";
   if (/key values mismatch/.test(message)) return "the private key does not belong to the certificate";
-  if (notTls.test(message)) return own["no-tls"] ?? "it does not speak TLS: use an http URL";
+  if (isAnswerWithoutTls(error)) return own["no-tls"] ?? "it does not speak TLS: use an http URL";
   const reason = openSslReason.exec(message)?.[1];
   return reason === undefined ? message : `TLS error: ${reason}`;
 }
