@@ -10,7 +10,7 @@ import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 import { checkAnswers } from "./s3-answers.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
-import { s3Problem } from "./s3-problem.ts";
+import { s3Problem, statusOf } from "./s3-problem.ts";
 
 /** Attempts for each request, with growing pauses between them. */
 const ATTEMPTS_MAX = 8;
@@ -19,6 +19,8 @@ const ATTEMPTS_MAX = 8;
 const SILENCE_MAX_MS = 120_000;
 
 const CONNECT_MAX_MS = 10_000;
+
+const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
 
 export interface S3ClientOptions extends AttemptOptions {
   readonly silenceMaxMs?: number;
@@ -32,8 +34,30 @@ export function openS3Client(env: CliIo["env"], options: S3ClientOptions): S3Cli
   sendMd5(client);
   superviseAttempts(client, options);
   checkAnswers(client);
+  repeatWithNewKeys(client);
   warnOfLeftParts(client, options.say);
   return client;
+}
+
+/**
+ * The SDK keeps the keys of an AWS credentials file for ever, but a program such as Vault's agent replaces them there.
+ * Servers refuse old keys with different codes, so the keys are read again after every refusal.
+ */
+function repeatWithNewKeys({ middlewareStack, config }: S3Client): void {
+  middlewareStack.add(
+    (next) => async (args) => {
+      const used = await config.credentials();
+      try {
+        return await next(args);
+      } catch (error) {
+        if (![400, 401, 403, 404].includes(statusOf(error) ?? 0)) throw error;
+        const present = await config.credentials({ forceRefresh: true }).catch(() => used);
+        if (keyFields.every((field) => present[field] === used[field])) throw error;
+        return next(args);
+      }
+    },
+    { step: "initialize", name: "newKeys", priority: "low" },
+  );
 }
 
 /** If the parts of a failed upload can't be removed, the SDK throws that error instead of the one of the upload. */
@@ -98,6 +122,8 @@ function configFrom(
     ...(readKeys() !== undefined && {
       credentials: async () => ({ ...readKeys()!, expiration: new Date() }),
     }),
+    // The SDK passes this on to its reader of the AWS configuration files.
+    ...(readKeys() === undefined && { ignoreCache: true }),
     requestHandler: {
       connectionTimeout: CONNECT_MAX_MS,
       socketTimeout,

@@ -16,6 +16,11 @@ export function isArchived(error: unknown): boolean {
   return error instanceof Error && error.name === "InvalidObjectState";
 }
 
+/** The HTTP status of the answer that caused an error of the SDK. */
+export function statusOf(error: unknown): number | undefined {
+  return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
+}
+
 /** Some errors of the SDK have only a name. */
 export function s3Problem(error: unknown): string {
   const { name, message } = error as Error;
@@ -34,7 +39,7 @@ export function s3Problem(error: unknown): string {
   const fault = connectionFault(error);
   if (fault === "untrusted" || fault === "no-issuer")
     return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";
-  const status = (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
+  const status = statusOf(error);
   // The SDK adds this field to an answer that it can't parse, such as the error page of a proxy.
   if ("$responseBodyText" in (error as Error)) return foreignAnswer(status);
   const reason = connectionFailure(error as Error);

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import {
   ClientRequest,
   createServer,
@@ -7,6 +8,8 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { HeadBucketCommand } from "@aws-sdk/client-s3";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -84,7 +87,7 @@ class ObjectServer {
       xml("<Error><Code>InternalError</Code><Message>try again</Message></Error>", 500);
       return;
     }
-    const region = /Credential=key\/\d+\/([^/]+)/.exec(request.headers.authorization ?? "")?.[1];
+    const region = /Credential=\w+\/\d+\/([^/]+)/.exec(request.headers.authorization ?? "")?.[1];
     if (region !== this.region) {
       response.setHeader("x-amz-bucket-region", this.region);
       xml(`<Error><Code>PermanentRedirect</Code><Message>not in ${region}</Message></Error>`, 301);
@@ -387,6 +390,35 @@ describe("backups in S3", () => {
     await write(bytes);
     server.cutsAt = 10_000;
     expect((await read()).equals(bytes)).toBe(true);
+  });
+
+  it("go on with new keys from the AWS credentials file when the old ones expire during an upload", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "rstore-aws-"));
+    const file = join(folder, "credentials");
+    vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", file);
+    onTestFinished(() => {
+      vi.unstubAllEnvs();
+      rmSync(folder, { recursive: true });
+    });
+    const saveKey = (id: string): void =>
+      writeFileSync(file, `[default]\naws_access_key_id=${id}\naws_secret_access_key=secret\n`);
+    let valid = "old";
+    saveKey(valid);
+    server.intercept = ({ headers, url }) => {
+      if (url!.includes("partNumber=") && valid === "old") {
+        valid = "new";
+        saveKey(valid);
+      }
+      return headers.authorization!.includes(`=${valid}/`) ? undefined : [400, errorXml("ExpiredToken")];
+    };
+    target = openS3Target("s3://bucket/prod", { AWS_ENDPOINT_URL_S3: env.AWS_ENDPOINT_URL_S3 }, options);
+    await write(twoParts);
+    expect((await read()).equals(twoParts)).toBe(true);
+
+    valid = "unknown";
+    server.requests.length = 0;
+    await expect(target.list()).rejects.toThrow("ExpiredToken");
+    expect(server.requests, "the same keys are not tried again").toHaveLength(1);
   });
 
   it("are not continued from another object that has replaced them during the download", async () => {
