@@ -1,13 +1,11 @@
 import { createHash, getFips } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { Agent } from "node:https";
 import { join } from "node:path";
 import { S3Client, type S3ClientConfig } from "@aws-sdk/client-s3";
-import { serverNameOf } from "@rstore/proto/http2/server-name";
-import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { maskedAddress } from "../../../masked-address.ts";
 import type { CliIo } from "../../context.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
+import { agentFor, type ReadVariable } from "./s3-agent.ts";
 import { checkAnswers } from "./s3-answers.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
 import { s3Problem, statusOf } from "./s3-problem.ts";
@@ -20,6 +18,8 @@ const SILENCE_MAX_MS = 120_000;
 
 const CONNECT_MAX_MS = 10_000;
 
+const kmsMethods = ["aws:kms", "aws:kms:dsse"];
+
 const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
 
 export interface S3ClientOptions extends AttemptOptions {
@@ -30,8 +30,11 @@ export interface S3ClientOptions extends AttemptOptions {
 
 /** Names of the variables are those of the AWS command line. What is not set here comes from the SDK's own sources. */
 export function openS3Client(env: CliIo["env"], options: S3ClientOptions): S3Client {
-  const client = new S3Client(configFrom(env, options));
+  // Compose files leave variables empty, and keys from a file end with a line feed.
+  const read: ReadVariable = (name) => env[name]?.trim() || undefined;
+  const client = new S3Client(configFrom(read, options));
   sendMd5(client);
+  askForEncryption(client, read);
   superviseAttempts(client, options);
   checkAnswers(client);
   repeatWithNewKeys(client);
@@ -92,12 +95,32 @@ function sendMd5({ middlewareStack }: S3Client): void {
   );
 }
 
+/** The policy of a bucket may refuse uploads that don't ask for encryption by the server. */
+function askForEncryption({ middlewareStack }: S3Client, read: ReadVariable): void {
+  const SSEKMSKeyId = read("RSTORE_S3_SSE_KMS_KEY_ID");
+  const ServerSideEncryption = read("RSTORE_S3_SSE") ?? (SSEKMSKeyId === undefined ? undefined : "aws:kms");
+  if (ServerSideEncryption === undefined) return;
+  const allowed = SSEKMSKeyId === undefined ? ["AES256", ...kmsMethods] : kmsMethods;
+  if (!allowed.includes(ServerSideEncryption)) {
+    const cause = SSEKMSKeyId === undefined ? "" : " with RSTORE_S3_SSE_KMS_KEY_ID";
+    const message = `RSTORE_S3_SSE is "${ServerSideEncryption}", but must be one of ${allowed.join(", ")}${cause}`;
+    throw new CliError(exitCodes.usage, message);
+  }
+  middlewareStack.add(
+    (next, { commandName }) =>
+      (args) => {
+        if (commandName !== "PutObjectCommand" && commandName !== "CreateMultipartUploadCommand")
+          return next(args);
+        return next({ ...args, input: { ...args.input, ServerSideEncryption, SSEKMSKeyId } });
+      },
+    { step: "initialize", name: "encryption" },
+  );
+}
+
 function configFrom(
-  env: CliIo["env"],
+  read: ReadVariable,
   { silenceMaxMs: socketTimeout = SILENCE_MAX_MS, secretFolder }: S3ClientOptions,
 ): S3ClientConfig {
-  // Compose files leave variables empty, and keys from a file end with a line feed.
-  const read = (name: string): string | undefined => env[name]?.trim() || undefined;
   const endpoint = read("AWS_ENDPOINT_URL_S3") ?? read("AWS_ENDPOINT_URL");
   if (endpoint !== undefined && !(/^https?:/i.test(endpoint) && URL.canParse(endpoint))) {
     const message = `AWS_ENDPOINT_URL_S3: "${maskedAddress(endpoint)}" is not a URL, such as https://minio.example:9000`;
@@ -107,7 +130,7 @@ function configFrom(
     read("AWS_REGION") ?? read("AWS_DEFAULT_REGION") ?? (endpoint === undefined ? undefined : "us-east-1");
   const readKeys = () => keysFrom((name) => readSecret(secretFolder, name) ?? read(name));
   const pathStyle = read("RSTORE_S3_PATH_STYLE")?.toLowerCase();
-  const httpsAgent = agentFor(endpoint, read("AWS_CA_BUNDLE"));
+  const httpsAgent = agentFor(endpoint, read, CONNECT_MAX_MS);
   return {
     maxAttempts: ATTEMPTS_MAX,
     followRegionRedirects: true,
@@ -132,7 +155,7 @@ function configFrom(
   };
 }
 
-function keysFrom(read: (name: string) => string | undefined) {
+function keysFrom(read: ReadVariable) {
   const accessKeyId = read("AWS_ACCESS_KEY_ID");
   const secretAccessKey = read("AWS_SECRET_ACCESS_KEY");
   const sessionToken = read("AWS_SESSION_TOKEN");
@@ -146,44 +169,5 @@ function readSecret(folder: string | undefined, name: string): string | undefine
     return readFileSync(join(folder, name), "utf8").trim() || undefined;
   } catch {
     return undefined;
-  }
-}
-
-/** Undefined if the SDK's own agent is sufficient. */
-function agentFor(endpoint: string | undefined, bundle: string | undefined): Agent | undefined {
-  if (bundle !== undefined) return new BundleAgent(bundle);
-  return endpoint !== undefined && new URL(endpoint).hostname.endsWith(".") ? new NamingAgent() : undefined;
-}
-
-/** Sends the TLS server name without a final dot, which TLS does not allow. */
-class NamingAgent extends Agent {
-  override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
-    return super.createConnection({ ...options, servername: serverNameOf(options.host ?? "") }, callback);
-  }
-}
-
-/** Reads the authority of the server for each connection, since its file may be replaced. */
-class BundleAgent extends NamingAgent {
-  readonly #path: string;
-  #authority: Buffer;
-
-  constructor(path: string) {
-    super();
-    this.#path = path;
-    try {
-      this.#authority = decodePem(readFileSync(path));
-      firstCertificate(this.#authority, path);
-    } catch (cause) {
-      throw new CliError(exitCodes.usage, `AWS_CA_BUNDLE: ${(cause as Error).message}`, { cause });
-    }
-  }
-
-  override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
-    try {
-      this.#authority = decodePem(readFileSync(this.#path));
-    } catch {
-      // The file is being replaced.
-    }
-    return super.createConnection({ ...options, ca: this.#authority }, callback);
   }
 }

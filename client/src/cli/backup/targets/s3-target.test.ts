@@ -396,6 +396,7 @@ describe("backups in S3", () => {
     const folder = mkdtempSync(join(tmpdir(), "rstore-aws-"));
     const file = join(folder, "credentials");
     vi.stubEnv("AWS_SHARED_CREDENTIALS_FILE", file);
+    vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true");
     onTestFinished(() => {
       vi.unstubAllEnvs();
       rmSync(folder, { recursive: true });
@@ -419,6 +420,32 @@ describe("backups in S3", () => {
     server.requests.length = 0;
     await expect(target.list()).rejects.toThrow("ExpiredToken");
     expect(server.requests, "the same keys are not tried again").toHaveLength(1);
+  });
+
+  it.each([
+    [{}, [undefined, undefined]],
+    [{ RSTORE_S3_SSE: "AES256" }, ["AES256", undefined]],
+    [{ RSTORE_S3_SSE_KMS_KEY_ID: "alias/backups" }, ["aws:kms", "alias/backups"]],
+  ])("ask for encryption by the server with %j, at the start of each upload", async (more, wanted) => {
+    const asked: unknown[] = [];
+    server.intercept = ({ method, url, headers }) => {
+      if (method !== "GET" && !url!.includes("uploadId=")) {
+        const name = "x-amz-server-side-encryption";
+        asked.push([headers[name], headers[`${name}-aws-kms-key-id`]]);
+      }
+      return undefined;
+    };
+    target = openS3Target("s3://bucket/prod", { ...env, ...more }, options);
+    await write(Buffer.from("small"));
+    await write(twoParts, 6);
+    expect(asked).toEqual([wanted, wanted]);
+  });
+
+  it.each([
+    [{ RSTORE_S3_SSE: "true" }, "must be one of AES256, aws:kms, aws:kms:dsse"],
+    [{ RSTORE_S3_SSE: "AES256", RSTORE_S3_SSE_KMS_KEY_ID: "key" }, "with RSTORE_S3_SSE_KMS_KEY_ID"],
+  ])("refuse %j", (more, message) => {
+    expect(() => openS3Target("s3://bucket", { ...env, ...more })).toThrow(message);
   });
 
   it("are not continued from another object that has replaced them during the download", async () => {

@@ -1,0 +1,118 @@
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { createServer as createTlsServer, get } from "node:https";
+import { type AddressInfo, connect } from "node:net";
+import { pipeline } from "node:stream";
+import { createTestAuthority } from "@rstore/proto/testing/test-authority";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { agentFor } from "./s3-agent.ts";
+import { openS3Target } from "./s3-target.ts";
+
+async function listen(server: Server): Promise<number> {
+  onTestFinished(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** An S3 server with TLS, and a proxy that leads every tunnel of the user `ada` to it. */
+async function startBehindProxy() {
+  const authority = await createTestAuthority();
+  onTestFinished(() => authority.close());
+  const issued = await authority.issue("s3", { hosts: ["s3.example", "127.0.0.1"] });
+  const port = await listen(
+    createTlsServer(issued, (_, response) => {
+      response.end("<ListBucketResult><KeyCount>0</KeyCount></ListBucketResult>");
+    }),
+  );
+  const tunnels: string[] = [];
+  const proxy = createServer().on("connect", ({ url, headers }, socket) => {
+    tunnels.push(url!);
+    if (headers["proxy-authorization"] !== `Basic ${btoa("ada:p@ss")}`) {
+      socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
+      return;
+    }
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(socket, connect(port, "127.0.0.1"), socket, () => {});
+  });
+  const env = {
+    AWS_ENDPOINT_URL_S3: "https://s3.example",
+    AWS_ACCESS_KEY_ID: "key",
+    AWS_SECRET_ACCESS_KEY: "secret",
+    AWS_CA_BUNDLE: authority.caFile,
+  };
+  const list = async (more: Record<string, string>) =>
+    openS3Target("s3://bucket", { ...env, ...more }).list();
+  return { list, tunnels, port, address: `127.0.0.1:${await listen(proxy)}` };
+}
+
+it.each([
+  ["HTTPS_PROXY", "http://"],
+  ["https_proxy", ""],
+])("reaches S3 through the proxy in %s, with the scheme %j", async (name, scheme) => {
+  const { list, tunnels, address } = await startBehindProxy();
+  expect(await list({ [name]: `${scheme}ada:p%40ss@${address}`, NO_PROXY: "xample" })).toEqual([]);
+  expect(tunnels).toEqual(["s3.example:443"]);
+});
+
+it("verifies the certificate of a server behind the proxy", async () => {
+  const { list, address } = await startBehindProxy();
+  const listed = list({ HTTPS_PROXY: `ada:p%40ss@${address}`, AWS_CA_BUNDLE: "" });
+  await expect(listed).rejects.toThrow("not from a trusted authority");
+});
+
+it.each(["localhost, 127.0.0.1", "0.0.1", "*"])("leaves the proxy out with NO_PROXY=%s", async (NO_PROXY) => {
+  const { list, tunnels, port, address } = await startBehindProxy();
+  const AWS_ENDPOINT_URL_S3 = `https://127.0.0.1:${port}`;
+  expect(await list({ AWS_ENDPOINT_URL_S3, HTTPS_PROXY: address, NO_PROXY })).toEqual([]);
+  expect(tunnels).toEqual([]);
+});
+
+it("names a proxy that refuses or is invalid, without its password", async () => {
+  const { list, address } = await startBehindProxy();
+  const refusal = await list({ HTTPS_PROXY: `ada:hunter2@${address}` }).catch(String);
+  expect(refusal).toMatch(new RegExp(`${address}.*407`));
+  expect(refusal).not.toContain("hunter2");
+  await expect(list({ HTTPS_PROXY: `socks5://ada:hunter2@${address}` })).rejects.toThrow(
+    `HTTPS_PROXY: "socks5://***@${address}" is not the URL of an HTTP proxy`,
+  );
+});
+
+/** The error of a request through the proxy at this port. */
+async function errorThrough(port: number, connectMaxMs: number): Promise<string> {
+  const read = (name: string) => (name === "HTTPS_PROXY" ? `127.0.0.1:${port}` : undefined);
+  const [error] = await once(
+    get("https://s3.example", { agent: agentFor(undefined, read, connectMaxMs) }),
+    "error",
+  );
+  return error.message;
+}
+
+it.each([
+  ["never answers", ""],
+  ["opens a tunnel to a silent server", "HTTP/1.1 200 OK\r\n\r\n"],
+])("closes the connection to a proxy that %s", async (_, answer) => {
+  const proxy = createServer();
+  const port = await listen(proxy);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const error = errorThrough(port, 10_000);
+  const [, socket] = await once(proxy, "connect");
+  const ended = once(socket.resume(), "end");
+  if (answer !== "") {
+    socket.write(answer);
+    await once(socket, "data");
+  }
+  vi.advanceTimersByTime(10_000);
+  expect(await error).toContain("no connection in time");
+  await ended;
+  socket.destroy();
+});
+
+it("names the proxy if nothing listens there", async () => {
+  expect(await errorThrough(1, 600_000)).toContain(
+    "can't reach the proxy in HTTPS_PROXY: connect ECONNREFUSED",
+  );
+});

@@ -1,0 +1,94 @@
+import { readFileSync } from "node:fs";
+import { Agent, type AgentOptions } from "node:https";
+import { serverNameOf } from "@rstore/proto/http2/server-name";
+import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
+import { maskedAddress } from "../../../masked-address.ts";
+import { CliError, exitCodes } from "../../exit-codes.ts";
+
+/** Returns a variable of the environment; undefined if it is missing or empty. */
+export type ReadVariable = (name: string) => string | undefined;
+
+/** The agent for connections to S3 with TLS. Undefined if the SDK's own agent is sufficient. */
+export function agentFor(
+  endpoint: string | undefined,
+  read: ReadVariable,
+  connectMaxMs: number,
+): Agent | undefined {
+  const bundle = read("AWS_CA_BUNDLE");
+  const proxyEnv = endpoint !== undefined && /^http:/i.test(endpoint) ? undefined : proxyFrom(read);
+  const hasFinalDot = endpoint !== undefined && new URL(endpoint).hostname.endsWith(".");
+  if (bundle === undefined && proxyEnv === undefined && !hasFinalDot) return undefined;
+  const agent = bundle === undefined ? new NamingAgent({ proxyEnv }) : new BundleAgent(bundle, { proxyEnv });
+  if (proxyEnv !== undefined) superviseTunnels(agent, connectMaxMs);
+  return agent;
+}
+
+/** Reads the variables as curl does. Node.js ignores a proxy without a scheme, and needs a dot before a domain. */
+function proxyFrom(read: ReadVariable): AgentOptions["proxyEnv"] {
+  const name = ["https_proxy", "HTTPS_PROXY"].find((name) => read(name) !== undefined);
+  if (name === undefined) return undefined;
+  const text = read(name)!;
+  const url = text.includes("://") ? text : `http://${text}`;
+  if (!/^https?:/i.test(url) || !URL.canParse(url)) {
+    const message = `${name}: "${maskedAddress(text)}" is not the URL of an HTTP proxy, such as http://proxy.example:3128`;
+    throw new CliError(exitCodes.usage, message);
+  }
+  const hosts = (read("no_proxy") ?? read("NO_PROXY"))?.split(/[\s,]+/).filter(Boolean) ?? [];
+  const NO_PROXY = hosts.flatMap((host) => [host, `.${host}`]).join(",");
+  return { HTTPS_PROXY: new URL(url).href, NO_PROXY };
+}
+
+/**
+ * Names the proxy in errors, and closes a tunnel that does not open in time. A request has no socket until then, so its
+ * own timeout would leave the connection open. Node.js calls the callback only for a tunnel.
+ */
+function superviseTunnels(agent: Agent, connectMaxMs: number): void {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const socket = connect(options, (error: NodeJS.ErrnoException | null, tunnel) => {
+      clearTimeout(timer);
+      if (error?.syscall === "connect" || error?.syscall === "getaddrinfo")
+        error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
+      callback?.(error, tunnel);
+    })!;
+    const timer = setTimeout(() => {
+      const error = new Error("no connection in time: check the server's address, HTTPS_PROXY and NO_PROXY");
+      socket.destroy(Object.assign(error, { code: "ETIMEDOUT" }));
+    }, connectMaxMs);
+    for (const event of ["secureConnect", "close"]) socket.once(event, () => clearTimeout(timer));
+    return socket;
+  };
+}
+
+/** Sends the TLS server name without a final dot, which TLS does not allow. */
+class NamingAgent extends Agent {
+  override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
+    return super.createConnection({ ...options, servername: serverNameOf(options.host ?? "") }, callback);
+  }
+}
+
+/** Reads the authority of the server for each connection, since its file may be replaced. */
+class BundleAgent extends NamingAgent {
+  readonly #path: string;
+  #authority: Buffer;
+
+  constructor(path: string, options: AgentOptions) {
+    super(options);
+    this.#path = path;
+    try {
+      this.#authority = decodePem(readFileSync(path));
+      firstCertificate(this.#authority, path);
+    } catch (cause) {
+      throw new CliError(exitCodes.usage, `AWS_CA_BUNDLE: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  override createConnection(...[options, callback]: Parameters<Agent["createConnection"]>) {
+    try {
+      this.#authority = decodePem(readFileSync(this.#path));
+    } catch {
+      // The file is being replaced.
+    }
+    return super.createConnection({ ...options, ca: this.#authority }, callback);
+  }
+}
