@@ -41,6 +41,11 @@ it.each([
   expect(adviceFrom(closed)).toContain("--connections-max");
 });
 
+it("a host without a free local port is not told to start a replica", () => {
+  const message = "can't connect to http://a:4001: connect EADDRNOTAVAIL 10.0.0.1:4001 - Local (0.0.0.0:0)";
+  expect(adviceFrom(new RstoreError("unavailable", message))).toMatch(/^this host has no free local port/);
+});
+
 it("a revision that is not reached is not reported as a missing majority", () => {
   const late = new RstoreError("deadline-exceeded", "it has 2", { facts: { revision: 2n } });
   expect(adviceFrom(late)).toMatch(/has not reached that revision yet/);

@@ -99,6 +99,9 @@ function noReplicaAdvice(error: RstoreError): string {
   if (/can't connect.*(ECONNRESET|EPIPE|disconnected before secure TLS)/.test(error.message)) {
     return "the connection is closed at once: the replica may be at its --connections-max, which its log shows, or a proxy there reaches no replica.";
   }
+  if (error.message.includes("EADDRNOTAVAIL")) {
+    return "this host has no free local port (ss -s, net.ipv4.ip_local_port_range), or no IPv6 address to connect from.";
+  }
   if (error.message.includes("does not use HTTP/2")) {
     return "use the client port of a replica, 4001 by default. If a proxy is at that address, let it accept HTTP/2.";
   }
