@@ -172,9 +172,10 @@ export class Environment {
 
 function adviceFor(cause: unknown): string {
   if (isOfLmdb(cause)) return ". Start again: if this repeats, the replica checks the file for damage";
-  // LMDB also reports EIO for a write that a quota cut short.
-  const quota = diskReason(cause) === "diskFailed" ? " and at this user's quota" : "";
-  return `; ${FAILED_DISK_ADVICE}${quota}`;
+  // LMDB also reports EIO for a write that a limit cut short.
+  const limits =
+    diskReason(cause) === "diskFailed" ? ", this user's quota and the file size limit (ulimit -f)" : "";
+  return `; ${FAILED_DISK_ADVICE}${limits}`;
 }
 
 /** Errors of the system and of LMDB have a code. Errors injected by tests may have none. */

@@ -65,11 +65,13 @@ describe("a commit that fails ends the process", () => {
     expect(fatal.map((error) => error.reason)).toEqual([reason]);
   });
 
-  it("with advice about quotas if LMDB reports EIO", async () => {
+  it("with advice about quotas and the limit of the file size if LMDB reports EIO", async () => {
     let failing = false;
     const { log } = await open(withBatches(() => (failing ? 5 : undefined)));
     failing = true;
-    await expect(log.append({ hardState: undefined, entries: entriesOf(1, 1) })).rejects.toThrow("quota");
+    await expect(log.append({ hardState: undefined, entries: entriesOf(1, 1) })).rejects.toThrow(
+      /quota.*ulimit -f/,
+    );
   });
 });
 
