@@ -15,9 +15,17 @@ export function bytesFrom(value: BytesLike, field = "value"): Uint8Array {
     if (value.isWellFormed()) return encoder.encode(value);
     throw invalidField(field, "has half of a surrogate pair, which UTF-8 can't express: give bytes");
   }
-  if (isUint8Array(value)) return value;
-  if (isAnyArrayBuffer(value)) return new Uint8Array(value);
-  if (isByteView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  try {
+    if (isUint8Array(value)) {
+      // A view that has lost its memory looks empty, but `at` throws for it.
+      if (value.length === 0) value.at(0);
+      return value;
+    }
+    if (isAnyArrayBuffer(value)) return new Uint8Array(value);
+    if (isByteView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  } catch {
+    throw invalidField(field, "has lost its bytes: its ArrayBuffer was transferred or made smaller");
+  }
   throw invalidField(field, `must be a string, Uint8Array, ArrayBuffer or DataView, not ${nameOf(value)}`);
 }
 
