@@ -64,16 +64,23 @@ export function jsonField(value: unknown): string {
   throw invalidField("value", "can't be converted to JSON: use null for an empty value");
 }
 
-/** The tags of containers that `JSON.stringify` writes as `{}`, whatever they contain. */
-const opaqueTags =
-  /^(Promise|Map|Set|ArrayBuffer|DataView|Blob|File|Response|Headers|FormData|URLSearchParams)$|Iterator|Generator$/;
+/** The tags of containers that `JSON.stringify` writes as `{}`, whatever they contain, and the advice for each. */
+const opaqueTags: readonly (readonly [RegExp, string])[] = [
+  [/^Promise$/, "await it"],
+  [/^(Request|Response|ReadableStream|Blob|File)$/, "read it first"],
+  [/^(CryptoKey|KeyObject)$/, "export it first"],
+  [
+    /^((Weak)?(Map|Set)|(Shared)?ArrayBuffer|DataView|Headers|FormData|URLSearchParams)$|Iterator|Generator$/,
+    "convert it to an array or a plain object",
+  ],
+];
 
 function refuseLostContents(name: string, value: unknown): unknown {
   if (typeof value !== "object" || value === null || !(Symbol.toStringTag in value)) return value;
   const tag = String(value[Symbol.toStringTag]);
-  if (!opaqueTags.test(tag)) return value;
+  const advice = opaqueTags.find(([tags]) => tags.test(tag))?.[1];
+  if (advice === undefined) return value;
   const place = name === "" ? "" : ` at ${JSON.stringify(name)}`;
-  const advice = tag === "Promise" ? "await it" : "convert it to an array or a plain object";
   throw invalidField("value", `can't be converted to JSON: the ${tag}${place} would become {}, so ${advice}`);
 }
 

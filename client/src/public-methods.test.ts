@@ -1,3 +1,4 @@
+import { createSecretKey } from "node:crypto";
 import { expect, test, vi } from "vitest";
 import * as browser from "./browser.ts";
 import * as library from "./index.ts";
@@ -40,6 +41,12 @@ const rows: readonly Row[] = [
   ["Keyspace.putJson", "a File", "value", (c) => c.putJson("a", new File(["1"], "a"))],
   ["Keyspace.putJson", "an ArrayBuffer", "value", (c) => c.putJson("a", new ArrayBuffer(1))],
   ["Keyspace.putJson", "the response of fetch", "value", (c) => c.putJson("a", new Response("1"))],
+  ["Keyspace.putJson", "a Request", "value", (c) => c.putJson("a", new Request("http://app.example"))],
+  ["Keyspace.putJson", "a body that was not read", "value", (c) => c.putJson("a", new Response("1").body)],
+  ["Keyspace.putJson", "a SharedArrayBuffer", "value", (c) => c.putJson("a", new SharedArrayBuffer(1))],
+  ["Keyspace.putJson", "a WeakMap", "value", (c) => c.putJson("a", new WeakMap())],
+  ["Keyspace.putJson", "a KeyObject", "value", (c) => c.putJson("a", createSecretKey("secret", "utf8"))],
+  ["Keyspace.putJson", "a CryptoKey", "value", async (c) => c.putJson("a", await crypto.subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]))],
   ["Keyspace.get", "no key", "key", (c) => c.get(any(undefined))],
   ["Keyspace.getText", "an empty key", "key", (c) => c.getText("")],
   ["Keyspace.getJson", "null as a key", "key", (c) => c.getJson(any(null))],
@@ -153,4 +160,11 @@ test("an infinite connectTimeoutMs does not overflow the timer, which would then
   ends.push(() => warn.mockRestore());
   await clientOf([await replica()], { connectTimeoutMs: Number.POSITIVE_INFINITY }).get("a");
   expect(warn).not.toHaveBeenCalled();
+});
+
+test.each([
+  [new Response("1").body, "the ReadableStream would become {}, so read it first"],
+  [{ secret: createSecretKey("a", "utf8") }, 'the KeyObject at "secret" would become {}, so export it first'],
+])("the error of putJson says how to get the contents: %#", async (value, advice) => {
+  expect((await failure(clientOf([await replica()]).putJson("a", value))).message).toContain(advice);
 });
