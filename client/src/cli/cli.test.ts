@@ -79,6 +79,16 @@ describe("keys", () => {
       "(Did you mean --etcd-cacert for the etcd, or --ca-file for rstore?)",
     );
     expect(await hint("import", "--key=client.key")).toContain("--etcd-key for the etcd, or --key-file");
+    expect(await hint("snapshot", "restore", "a.db")).toBe("(Did you mean backup create, or restore?)");
+    const restoreHint = (flag: string) => hint("restore", "a.db", flag);
+    expect(await restoreHint("--bump-revision=9")).toBe("(Did you mean --raise-revision?)");
+    expect(await restoreHint("--initial-advertise-peer-urls")).toBe("(Did you mean --peer-advertise?)");
+    expect(await restoreHint("--initial-cluster=a=http://a:2380")).toContain("restore on one host only");
+    expect(await restoreHint("--initial-cluster-token")).toContain("makes a new cluster id");
+    expect(await restoreHint("--mark-compacted")).toContain("always compacts");
+    expect(await restoreHint("--skip-hash-check")).toContain("always checks");
+    expect(await restoreHint("--wal-dir")).toContain("the log is in the data directory");
+    expect(await restoreHint("--data-dri")).toBe("(Did you mean --data-dir?)");
     expect(await hint("constructor")).toBe("(add --help for the usage)");
     expect(await hint("put", "a", "-----BEGIN CERTIFICATE-----\\nMII")).toContain(
       "`rstore put -- KEY VALUE`",

@@ -14,7 +14,7 @@ const commands: Readonly<Record<string, string>> = {
   remove: "del",
   unset: "del",
   members: "member list",
-  snapshot: "backup",
+  snapshot: "backup create, or restore",
 };
 
 /** Names the command that a user of another store looked for, in place of one that is spelled alike. */
@@ -55,4 +55,24 @@ export function hintEtcdFlag(message: string): string {
     const [forEtcd, forStore] = tlsFlags[name]!;
     return `${error}\n(Did you mean ${forEtcd} for the etcd, or ${forStore} for rstore?)`;
   });
+}
+
+/** The flags of `etcdutl snapshot restore` that `rstore restore` lacks, each with its hint. */
+const restoreFlags: Readonly<Record<string, string>> = {
+  "bump-revision": "Did you mean --raise-revision?",
+  "initial-advertise-peer-urls": "Did you mean --peer-advertise?",
+  "initial-cluster":
+    "unlike with etcd, restore on one host only: the others join with empty data directories",
+  "initial-cluster-token": "leave it out: each restore makes a new cluster id",
+  "mark-compacted": "leave it out: a restore always compacts the history",
+  "skip-hash-check": "leave it out: a restore always checks the file",
+  "wal-dir": "leave it out: the log is in the data directory",
+};
+
+/** Users copy the flags from their scripts for etcd. */
+export function hintRestoreFlag(message: string): string {
+  const unknown = /^(error: unknown option '--([\w-]+)(?:=.*)?')(\n\(Did you mean [^)]*\))?/;
+  return message.replace(unknown, (all, error, name) =>
+    Object.hasOwn(restoreFlags, name) ? `${error}\n(${restoreFlags[name]})` : all,
+  );
 }

@@ -12,7 +12,14 @@ import { type CliIo, defaultEndpoint } from "./context.ts";
 import { addCopyCommands } from "./copy-commands.ts";
 import { addDebugCommand } from "./debug-command.ts";
 import { adviceFrom, CliError, exitCodeFrom, exitCodes, messageFrom } from "./exit-codes.ts";
-import { hintDashedValue, hintEtcdFlag, hintPrefix, hintRange, hintUnknownCommand } from "./hint-unknown.ts";
+import {
+  hintDashedValue,
+  hintEtcdFlag,
+  hintPrefix,
+  hintRange,
+  hintRestoreFlag,
+  hintUnknownCommand,
+} from "./hint-unknown.ts";
 import { addHoldCommands } from "./hold-commands.ts";
 import { addKvCommands } from "./kv-commands.ts";
 import { addLeaseCommands } from "./lease-commands.ts";
@@ -109,6 +116,7 @@ The JSON output of every command: docs/reference/cli.md in the repository of rst
   hintAfterErrors(program.commands.find((command) => command.name() === "get")!, hintRange);
   hintAfterErrors(program.commands.find((command) => command.name() === "range")!, hintPrefix);
   hintAfterErrors(program.commands.find((command) => command.name() === "import")!, hintEtcdFlag);
+  hintAfterErrors(program.commands.find((command) => command.name() === "restore")!, hintRestoreFlag);
   return program;
 }
 
