@@ -12,12 +12,16 @@ import { createLogger } from "./log.ts";
 import { ProcessWatch } from "./metrics/process-watch.ts";
 import { RestoredDirectory } from "./restore/restored-directory.ts";
 import { systemClock } from "./runtime/clock.ts";
+import { limits } from "./runtime/limits.ts";
 import { loadConfig } from "./runtime/load-config.ts";
 import { CHECK_EVERY_MS } from "./runtime/shortage-watch.ts";
 import { startReplica } from "./server.ts";
+import { openDataDirectory } from "./storage/open-data-directory.ts";
 import { systemFiles } from "./storage/system/system-files.ts";
 import { dialPeers } from "./transport/http2/dial-peers.ts";
 import { peerPortCalls } from "./transport/peer-port-call.ts";
+
+vi.mock("./storage/open-data-directory.ts", { spy: true });
 
 let path: string;
 beforeEach(() => {
@@ -114,6 +118,19 @@ test("a replica without a running member notices that its disk has room again (B
   expect(logged).toContain("disk.low");
   space.mockResolvedValue({ freeBytes: totalBytes, totalBytes });
   await expect.poll(() => logged, { timeout: 20_000 }).toContain("disk.ok");
+});
+
+test("a replica gives its storage the deadline of disk writes and the time limit of a snapshot's steps", async () => {
+  const any = "127.0.0.1:0";
+  const listens = { clientListen: any, peerListen: any, metricsListen: any };
+  const config = loadConfig({ dataDir: path, ...listens, reserveBytes: 0, diskDeadlineMs: 45_000 }, {});
+  const log = createLogger({ level: "silent", format: "json", name: "" });
+  const replica = await startReplica(config, log, () => {});
+  await replica.stop();
+  expect(vi.mocked(openDataDirectory).mock.lastCall?.[1]).toMatchObject({
+    commitDeadlineMs: 45_000,
+    snapshotStepTime: { clock: systemClock, maxMs: limits.scanStepMaxMs },
+  });
 });
 
 test("the log names the ports that the system has chosen", async () => {
