@@ -22,6 +22,8 @@ export const sharedSettings = {
   // A failed assertion shows values up to this length. The default of 40 hides why a command failed, and the diff of
   // toMatchObject({ code: 0 }) has no other property than the code.
   chaiConfig: { truncateThreshold: 10_000 },
+  // Values in the names of `test.each`. The default of 40 cuts titles, and `-t` then finds no test by its whole title.
+  taskTitleValueFormatTruncate: 200,
   // vitest leaves one core idle by default: half of a machine with two.
   maxWorkers: "100%",
   reporters: reportersTo("test-results.json"),
