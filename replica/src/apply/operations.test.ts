@@ -405,6 +405,18 @@ describe("a lease", () => {
     expect(operations.leases.get(5n)).toBeUndefined();
   });
 
+  test("is due first if it ends before a lease that was granted earlier", () => {
+    const member = new TestMember();
+    const { due } = member.applier.operations;
+    member.apply({ type: "lease-grant", lease: 5n, ttlMs: 60_000 });
+    expect(due.first).toMatchObject({ id: 5n });
+    member.apply({ type: "lease-grant", lease: 6n, ttlMs: 1000 });
+    member.apply({ type: "lease-grant", lease: 7n, ttlMs: 2000 });
+    expect(due.first).toEqual({ atMs: 1000, kind: "lease", id: 6n });
+    member.apply({ type: "expire", kind: "lease", id: 6n }, 1000);
+    expect(due.first).toEqual({ atMs: 2000, kind: "lease", id: 7n });
+  });
+
   test("that was renewed ends at its new deadline", () => {
     const member = new TestMember();
     member.apply({ type: "lease-grant", lease: 5n, ttlMs: 1000 });
@@ -574,6 +586,21 @@ describe("a session", () => {
       refusal: { reason: "session-not-found" },
     });
     expect(member.applier.state.sessions).toBe(0);
+  });
+
+  test("that was used leaves no due time when it ends after a restart", () => {
+    const member = new TestMember();
+    member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
+    member.apply(put("a", "1", request(1)), 700);
+    member.flush();
+    const end: WriteOperation = { type: "expire", kind: "session", id: 9n };
+    member.apply(end, 1000);
+    member.flush();
+    member.restart();
+    expect(member.applier.operations.due.first).toEqual({ atMs: 1700, kind: "session", id: 9n });
+    member.apply(end, 1700);
+    expect(member.applier.state.sessions).toBe(0);
+    expect(member.applier.operations.due.first).toBeUndefined();
   });
 });
 

@@ -147,6 +147,25 @@ describe("compaction (etcd v3)", () => {
     expect([...backend.scan("idx", { start: new Uint8Array(0), end: undefined })].length).toBe(0);
   });
 
+  test("of every key keeps the revision after a restart", () => {
+    const backend = new MemoryBackend();
+    const store = new Store(backend);
+    put(store, "k");
+    remove(store, { start: bytes("k"), end: undefined });
+    flush(store, backend);
+    expect(store.isChanged).toBe(false);
+    store.compact(3n);
+    expect(store.isChanged, "the compacted revision needs a batch, although no record has changed").toBe(
+      true,
+    );
+    store.compactStep(BUDGET);
+    flush(store, backend);
+    const restarted = new Store(backend);
+    expect([restarted.revision, restarted.compactedRevision]).toEqual([3n, 3n]);
+    expect(restarted.get(bytes("k"), 3n)).toBeUndefined();
+    expect(put(restarted, "k")).toBe(4n);
+  });
+
   test("a key that is created again after its deletion was compacted has only its new history", () => {
     const store = open();
     put(store, "k", "old");
