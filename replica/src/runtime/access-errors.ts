@@ -53,7 +53,11 @@ export function usersMissing(why: string): ReplicaError {
 
 /** The client has a valid certificate or token, but there is no user of that name yet. */
 export function userUnknown(name: string): ReplicaError {
-  const message = `there is no user ${JSON.stringify(name)}: an administrator can create it with \`rstore user add NAME --no-password\``;
+  const add = "an administrator can create it with `rstore user add NAME --no-password`";
+  const advice = name.startsWith("system:serviceaccount:")
+    ? `check the pod's serviceAccountName, or add the account to spec.access.serviceAccounts of the store. Without the operator, ${add}`
+    : add;
+  const message = `there is no user ${JSON.stringify(name)}: ${advice}`;
   return new ReplicaError("permission-denied", message, {
     outcome: "not-applied",
     detail: { subject: "user" },
