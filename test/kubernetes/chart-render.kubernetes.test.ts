@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { copyFileSync, cpSync } from "node:fs";
+import { copyFileSync, cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments, visit } from "yaml";
@@ -182,13 +182,25 @@ describe("the rendered chart", () => {
     expect(await notes("my.Registry:5000/team/a")).not.toContain("WARNING");
   });
 
-  it("prints commands for a first store that work when they are pasted into a shell", async () => {
+  it("prints commands for a first store that work in a shell and can't edit an existing store", async () => {
     const output = await helm("install", "rstore", chartFolder, "--dry-run=client", "--kubeconfig=/dev/null");
-    const [commands] = /^ *kubectl apply.*--watch$/ms.exec(output.split("NOTES:")[1]!)!;
-    const kubectl = 'kubectl() { if [ "$1" = apply ]; then cat; else echo "# $1"; fi; }';
+    const [commands] = /^ *kubectl create.*--watch$/ms.exec(output.split("NOTES:")[1]!)!;
+    const kubectl = 'kubectl() { if [ "$1" = create ]; then cat; else echo "# $1"; fi; }';
     const printed = execFileSync("sh", ["-c", `${kubectl}\n${commands}`], { encoding: "utf8" });
     expect(printed).toMatch(/\n# get\n$/);
     expect(parse(printed)).toMatchObject({ kind: "ReplicatedStore", spec: { replicas: 3 } });
+  });
+
+  it("says after an upgrade that stores keep their version", async () => {
+    // `helm template` prints no notes, and `helm upgrade` needs a cluster.
+    const folder = scratchDirectory("chart");
+    cpSync(chartFolder, folder, { recursive: true });
+    const template = 'notes: {{ include "rstore/templates/NOTES.txt" . | quote }}';
+    writeFileSync(join(folder, "templates", "notes.yaml"), template);
+    const notes = (...flags: string[]) =>
+      helm("template", folder, "--show-only=templates/notes.yaml", ...flags);
+    expect(await notes("--is-upgrade")).toContain("spec.version");
+    expect(await notes()).not.toContain("spec.version");
   });
 
   it("warns that existing stores outside watchNamespaces keep their last status", async () => {
