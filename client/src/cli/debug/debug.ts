@@ -27,7 +27,7 @@ export async function debug(context: CommandContext, { file, peers, data }: Debu
   if (file === "-" && io.stdout.isTTY === true) {
     throw new CliError(
       exitCodes.usage,
-      "the archive is binary: write it to a file or a pipe, not to a terminal",
+      "the archive is binary: write it to a file or a pipe, not to a terminal. With `kubectl exec` or `docker exec`, leave out -t",
     );
   }
   if (file === "") throw new CliError(exitCodes.usage, "--file is empty");
