@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { copyFileSync, cpSync, writeFileSync } from "node:fs";
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments, visit } from "yaml";
@@ -188,7 +188,10 @@ describe("the rendered chart", () => {
     const kubectl = 'kubectl() { if [ "$1" = create ]; then cat; else echo "# $1"; fi; }';
     const printed = execFileSync("sh", ["-c", `${kubectl}\n${commands}`], { encoding: "utf8" });
     expect(printed).toMatch(/\n# get\n$/);
-    expect(parse(printed)).toMatchObject({ kind: "ReplicatedStore", spec: { replicas: 3 } });
+    // Users may run both, and a store with another size would refuse the manifest of the README.
+    const readme = readFileSync(join(chartFolder, "../../README.md"), "utf8");
+    const [manifest] = /^apiVersion: rstore\.dev.*?(?=^EOF$)/ms.exec(readme)!;
+    expect(parse(printed)).toEqual(parse(manifest));
   });
 
   it("says after an upgrade that stores keep their version", async () => {
