@@ -85,3 +85,9 @@ it("an operator that runs for months calls the replicas with a renewed certifica
   const first = await endAfter(0);
   expect(await endAfter(60)).toBeGreaterThan(first);
 });
+
+it("rolling changes wait if the pods mount a certificate that can't be used", async () => {
+  const tls = { members: "Disabled", clients: "Required", serverCertificate: { secretName: "own" } } as const;
+  const { findings } = await restingStore(new FakeKubeClient(), { ...resource, spec: { tls } })(0);
+  expect(findings).toMatchObject([{ reason: "ServerCertificateMissing", endangersRestart: true }]);
+});

@@ -115,11 +115,9 @@ function newAuthorityEvent(store: Store): StepEvent {
 function withEffectOnClients(finding: Finding, wanted: Store, served: Store): Finding {
   if (finding.reason !== "ServerCertificateMissing") return finding;
   const secretOf = ({ spec }: Store) => spec.tls.serverCertificate?.secretName;
-  const effect =
-    secretOf(wanted) === secretOf(served)
-      ? "new connections of clients can fail"
-      : "the client port stays as it is";
-  return { ...finding, message: `${effect}, because ${finding.message}` };
+  const isMounted = secretOf(wanted) === secretOf(served);
+  const effect = isMounted ? "new connections of clients can fail" : "the client port stays as it is";
+  return { ...finding, message: `${effect}, because ${finding.message}`, endangersRestart: isMounted };
 }
 
 /** @param isBlocked a port needs a certificate, and the store has no earlier authority to issue it */

@@ -13,6 +13,8 @@ export interface Finding {
   readonly message: string;
   /** The operator reconciles again soon, because no event reports the end of this state. Only for `PlanInput.findings`. */
   readonly isBrief?: boolean;
+  /** New processes may fail to start, so a rolling change waits. Only for `PlanInput.findings`. */
+  readonly endangersRestart?: boolean;
 }
 
 export function progress(reason: Reason, message: string): Finding {

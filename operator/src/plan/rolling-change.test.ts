@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { inputFromScenario, type SlotScenario, slotOfId, subsets } from "../../testing/scenario.ts";
+import { trouble } from "./outcome.ts";
 import { plan } from "./plan.ts";
 import type { Step } from "./step.ts";
 
@@ -55,5 +56,20 @@ describe("rolling change", () => {
       });
       if (handedTo?.kind === "transferLeadership") expect(slotOfId(handedTo.to)).not.toBe(slotOfId(leader));
     }
+  });
+
+  it.each([1, 3])("restarts none of %i serving members while a new process may fail to start", (size) => {
+    const ids = IDS.slice(0, size);
+    const input = inputFromScenario({
+      template: { wanted: "h2", current: "h1" },
+      configuration: { voters: ids.join(" "), leader: "a" },
+      slots: ids.map((id): SlotScenario => ({ says: `member ${id}`, hash: "h1" })),
+    });
+    const finding = trouble("ServerCertificateMissing", "the key is damaged");
+    const restart = expect.objectContaining({ kind: "restartSlot" });
+    expect(plan({ ...input, findings: [finding] }).steps).toContainEqual(restart);
+    const { steps, findings } = plan({ ...input, findings: [{ ...finding, endangersRestart: true }] });
+    expect(steps).not.toContainEqual(restart);
+    expect(findings).toContainEqual(expect.objectContaining({ reason: "RollingWaits" }));
   });
 });

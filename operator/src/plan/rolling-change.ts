@@ -123,8 +123,9 @@ export function planRollingChange(goal: Goal): Outcome {
     return { findings: [progress("Rolling", message)] };
   }
   if (isLastDue) return {};
-  const waitForFiles = describeWaitForFiles(view) ?? describeWaitForPermissions(view, due);
-  if (waitForFiles !== undefined) return { findings: [progress("RollingWaits", waitForFiles)] };
+  const wait =
+    describeWaitForFiles(view) ?? describeWaitForPermissions(view, due) ?? describeWaitForFinding(view);
+  if (wait !== undefined) return { findings: [progress("RollingWaits", wait)] };
   const mending = weak.length > 0 ? proposeMending(goal, weak) : undefined;
   if (mending !== undefined) {
     const message = `processes of members that are not ready or lag behind are being replaced first: ${describeSlots(view, weak)}`;
@@ -167,6 +168,12 @@ function describeWaitForPermissions(view: View, due: readonly number[]): string 
   const slots = due.filter((index) => hasDeniedDirectory(view.slot(index)!));
   if (slots.length === 0) return undefined;
   return `the rolling change waits until every replica may write to its data directory, because a restart may fail in ${describeSlots(view, slots)}`;
+}
+
+function describeWaitForFinding({ input }: View): string | undefined {
+  const finding = input.findings?.find(({ endangersRestart }) => endangersRestart === true);
+  if (finding === undefined) return undefined;
+  return `the rolling change waits until ${finding.reason} is corrected, because a restarted replica may fail to start`;
 }
 
 function describeAwaited(view: View, weak: readonly number[]): string {

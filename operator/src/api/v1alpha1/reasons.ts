@@ -84,9 +84,9 @@ const progressing = {
   },
   RollingWaits: {
     meaning:
-      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. It also waits while a member that it would restart may not write to its data directory, or while the members that have their files are no majority. The pod of the leader also waits until another voter has the connections to lead. If no leader is known, it goes on after five minutes.",
+      "The rolling change waits until the named slots are ready, have caught up and answer the operator, and until members on deleted volumes are replaced. It also waits while a member that it would restart may not write to its data directory, while the members that have their files are no majority, or while the pods mount a certificate that can't be used (`ServerCertificateMissing`). The pod of the leader also waits until another voter has the connections to lead. If no leader is known, it goes on after five minutes.",
     action:
-      "Find out why the slots are not ready. If the new template can't start, correct it or set it back.",
+      "Correct what the message names, or find out why the slots are not ready. If the new template can't start, correct it or set it back.",
   },
   GrowingVolumes: {
     meaning:
@@ -213,7 +213,7 @@ const degraded = {
   },
   ServerCertificateMissing: {
     meaning:
-      "The Secret in `spec.tls.serverCertificate.secretName` is missing or incomplete, or clients would refuse its certificate. The certificate must be valid now, be for servers, name the hosts, and have a valid chain to a root in `ca.crt`. The operator keeps the pods and the authority for clients as they are. But pods that already mount this Secret use its files, at the latest when they restart.",
+      "The Secret in `spec.tls.serverCertificate.secretName` is missing or incomplete, or clients would refuse its certificate. The certificate must be valid now, be for servers, name the hosts, and have a valid chain to a root in `ca.crt`. The operator keeps the pods and the authority for clients as they are. But pods that already mount this Secret use its files, at the latest when they restart, so a rolling change waits.",
     action:
       "Correct what the message names. The Secret has `tls.crt`, `tls.key` and `ca.crt`. Or leave the name out: the operator then issues a certificate.",
   },
