@@ -116,3 +116,14 @@ it("names the proxy if nothing listens there", async () => {
     "can't reach the proxy in HTTPS_PROXY: connect ECONNREFUSED",
   );
 });
+
+it("closes the connection to a proxy that refuses the tunnel and keeps the connection alive", async () => {
+  const proxy = createServer();
+  const error = errorThrough(await listen(proxy), 600_000);
+  const [, socket] = await once(proxy, "connect");
+  const ended = once(socket.resume(), "end");
+  socket.write("HTTP/1.1 407 Proxy Authentication Required\r\nContent-Length: 0\r\n\r\n");
+  expect(await error).toContain("407");
+  await ended;
+  socket.destroy();
+});

@@ -50,6 +50,8 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
       if (error?.syscall === "connect" || error?.syscall === "getaddrinfo")
         error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
       callback?.(error, tunnel);
+      // Node.js leaves the connection open after a refusal by the proxy.
+      if (error) socket.destroy();
     })!;
     const timer = setTimeout(() => {
       const error = new Error("no connection in time: check the server's address, HTTPS_PROXY and NO_PROXY");
