@@ -28,8 +28,14 @@ async function startBehindProxy() {
     }),
   );
   const tunnels: string[] = [];
+  /** The answers to the next requests for a tunnel. */
+  const failures: string[] = [];
   const proxy = createServer().on("connect", ({ url, headers }, socket) => {
     tunnels.push(url!);
+    if (failures.length > 0) {
+      socket.end(failures.shift()!);
+      return;
+    }
     if (headers["proxy-authorization"] !== `Basic ${btoa("ada:p@ss")}`) {
       socket.end("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n");
       return;
@@ -45,7 +51,7 @@ async function startBehindProxy() {
   };
   const list = async (more: Record<string, string>) =>
     openS3Target("s3://bucket", { ...env, ...more }).list();
-  return { list, tunnels, port, address: `127.0.0.1:${await listen(proxy)}` };
+  return { list, tunnels, failures, port, address: `127.0.0.1:${await listen(proxy)}` };
 }
 
 it.each([
@@ -55,6 +61,16 @@ it.each([
   const { list, tunnels, address } = await startBehindProxy();
   expect(await list({ [name]: `${scheme}ada:p%40ss@${address}`, NO_PROXY: "xample" })).toEqual([]);
   expect(tunnels).toEqual(["s3.example:443"]);
+});
+
+it.each([
+  ["is overloaded", "HTTP/1.1 503 Service Unavailable\r\n\r\n"],
+  ["closes the connection", ""],
+])("retries a request if the proxy %s", async (_, answer) => {
+  const { list, tunnels, failures, address } = await startBehindProxy();
+  failures.push(answer);
+  expect(await list({ HTTPS_PROXY: `ada:p%40ss@${address}` })).toEqual([]);
+  expect(tunnels).toHaveLength(2);
 });
 
 it("verifies the certificate of a server behind the proxy", async () => {
@@ -71,10 +87,11 @@ it.each(["localhost, 127.0.0.1", "0.0.1", "*"])("leaves the proxy out with NO_PR
 });
 
 it("names a proxy that refuses or is invalid, without its password", async () => {
-  const { list, address } = await startBehindProxy();
+  const { list, tunnels, address } = await startBehindProxy();
   const refusal = await list({ HTTPS_PROXY: `ada:hunter2@${address}` }).catch(String);
   expect(refusal).toMatch(new RegExp(`${address}.*407`));
   expect(refusal).not.toContain("hunter2");
+  expect(tunnels, "a refusal is not retried").toHaveLength(1);
   await expect(list({ HTTPS_PROXY: `socks5://ada:hunter2@${address}` })).rejects.toThrow(
     `HTTPS_PROXY: "socks5://***@${address}" is not the URL of an HTTP proxy`,
   );

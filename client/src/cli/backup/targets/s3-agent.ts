@@ -8,6 +8,8 @@ import { CliError, exitCodes } from "../../exit-codes.ts";
 /** Returns a variable of the environment; undefined if it is missing or empty. */
 export type ReadVariable = (name: string) => string | undefined;
 
+type TunnelError = NodeJS.ErrnoException & { readonly statusCode?: number };
+
 /** The agent for connections to S3 with TLS. Undefined if the SDK's own agent is sufficient. */
 export function agentFor(
   endpoint: string | undefined,
@@ -45,10 +47,12 @@ function proxyFrom(read: ReadVariable): AgentOptions["proxyEnv"] {
 function superviseTunnels(agent: Agent, connectMaxMs: number): void {
   const connect = agent.createConnection.bind(agent);
   agent.createConnection = (options, callback) => {
-    const socket = connect(options, (error: NodeJS.ErrnoException | null, tunnel) => {
+    const socket = connect(options, (error: TunnelError | null, tunnel) => {
       clearTimeout(timer);
       if (error?.syscall === "connect" || error?.syscall === "getaddrinfo")
         error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
+      // The SDK retries by the code. An error without a status means that the proxy closed the connection.
+      if (error?.code === "ERR_PROXY_TUNNEL" && (error.statusCode ?? 500) >= 500) error.code = "ECONNRESET";
       callback?.(error, tunnel);
       // Node.js leaves the connection open after a refusal by the proxy.
       if (error) socket.destroy();
