@@ -3,6 +3,7 @@ import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer, get } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { pipeline } from "node:stream";
+import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { agentFor } from "./s3-agent.ts";
@@ -98,14 +99,55 @@ it("names a proxy that refuses or is invalid, without its password", async () =>
 });
 
 /** The error of a request through the proxy at this port. */
-async function errorThrough(port: number, connectMaxMs: number): Promise<string> {
-  const read = (name: string) => (name === "HTTPS_PROXY" ? `127.0.0.1:${port}` : undefined);
+async function errorThrough(port: number, connectMaxMs: number, scheme = "http"): Promise<string> {
+  const read = (name: string) => (name === "HTTPS_PROXY" ? `${scheme}://127.0.0.1:${port}` : undefined);
   const [error] = await once(
     get("https://s3.example", { agent: agentFor(undefined, read, connectMaxMs) }),
     "error",
   );
   return error.message;
 }
+
+it("closes the connection to a proxy with TLS that never answers", async () => {
+  const authority = await createTestAuthority();
+  const trusted = getCACertificates();
+  setDefaultCACertificates([authority.cert]);
+  onTestFinished(() => {
+    setDefaultCACertificates(trusted);
+    authority.close();
+    vi.useRealTimers();
+  });
+  const proxy = createTlsServer(await authority.issue("proxy"));
+  const port = await listen(proxy);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const error = errorThrough(port, 10_000, "https");
+  const [, socket] = await once(proxy, "connect");
+  onTestFinished(() => void socket.destroy());
+  vi.advanceTimersByTime(10_000);
+  expect(await error).toContain("no connection in time");
+});
+
+it("sets no time limit on an open connection to a host in NO_PROXY", async () => {
+  const authority = await createTestAuthority();
+  onTestFinished(() => {
+    authority.close();
+    vi.useRealTimers();
+  });
+  const server = createTlsServer(await authority.issue("s3"));
+  const port = await listen(server);
+  const env: Record<string, string> = {
+    HTTPS_PROXY: `127.0.0.1:${port}`,
+    NO_PROXY: "*",
+    AWS_CA_BUNDLE: authority.caFile,
+  };
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const agent = agentFor(undefined, (name) => env[name], 10_000);
+  const answered = once(get(`https://127.0.0.1:${port}`, { agent }), "response");
+  const [, response] = await once(server, "request");
+  vi.advanceTimersByTime(10_000);
+  response.end();
+  expect((await answered)[0].statusCode).toBe(200);
+});
 
 it.each([
   ["never answers", ""],

@@ -61,7 +61,14 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
       const error = new Error("no connection in time: check the server's address, HTTPS_PROXY and NO_PROXY");
       socket.destroy(Object.assign(error, { code: "ETIMEDOUT" }));
     }, connectMaxMs);
-    for (const event of ["secureConnect", "close"]) socket.once(event, () => clearTimeout(timer));
+    socket.once("close", () => clearTimeout(timer));
+    socket.once("secureConnect", () => {
+      // The agent lists a direct connection at once. Otherwise this was only the handshake with the proxy.
+      const isDirect = Object.values(agent.sockets)
+        .flat()
+        .some((listed) => listed === socket);
+      if (isDirect) clearTimeout(timer);
+    });
     return socket;
   };
 }
