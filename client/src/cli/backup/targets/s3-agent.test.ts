@@ -186,3 +186,10 @@ it("closes the connection to a proxy that refuses the tunnel and keeps the conne
   await ended;
   socket.destroy();
 });
+
+it("says how to write a percent sign in the password of a proxy", async () => {
+  const { list, address } = await startBehindProxy();
+  await expect(list({ HTTPS_PROXY: `ada:50%off@${address}` })).rejects.toThrow(
+    'HTTPS_PROXY: write "%" in the user or the password as %25',
+  );
+});

@@ -35,9 +35,15 @@ function proxyFrom(read: ReadVariable): AgentOptions["proxyEnv"] {
     const message = `${name}: "${maskedAddress(text)}" is not the URL of an HTTP proxy, such as http://proxy.example:3128`;
     throw new CliError(exitCodes.usage, message);
   }
+  const { href, username, password } = new URL(url);
+  try {
+    decodeURIComponent(`${username}:${password}`);
+  } catch {
+    throw new CliError(exitCodes.usage, `${name}: write "%" in the user or the password as %25`);
+  }
   const hosts = (read("no_proxy") ?? read("NO_PROXY"))?.split(/[\s,]+/).filter(Boolean) ?? [];
   const NO_PROXY = hosts.flatMap((host) => [host, `.${host}`]).join(",");
-  return { HTTPS_PROXY: new URL(url).href, NO_PROXY };
+  return { HTTPS_PROXY: href, NO_PROXY };
 }
 
 /**
