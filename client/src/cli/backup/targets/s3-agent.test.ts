@@ -193,3 +193,9 @@ it("says how to write a percent sign in the password of a proxy", async () => {
     'HTTPS_PROXY: write "%" in the user or the password as %25',
   );
 });
+
+it.each(["127.0.0.1", "*"])("ignores a SOCKS proxy with NO_PROXY=%s", async (NO_PROXY) => {
+  const { list, port, address } = await startBehindProxy();
+  const AWS_ENDPOINT_URL_S3 = `https://127.0.0.1:${port}`;
+  expect(await list({ AWS_ENDPOINT_URL_S3, HTTPS_PROXY: `socks5://${address}`, NO_PROXY })).toEqual([]);
+});

@@ -17,7 +17,7 @@ export function agentFor(
   connectMaxMs: number,
 ): Agent | undefined {
   const bundle = read("AWS_CA_BUNDLE");
-  const proxyEnv = endpoint !== undefined && /^http:/i.test(endpoint) ? undefined : proxyFrom(read);
+  const proxyEnv = endpoint !== undefined && /^http:/i.test(endpoint) ? undefined : proxyFrom(read, endpoint);
   const hasFinalDot = endpoint !== undefined && new URL(endpoint).hostname.endsWith(".");
   if (bundle === undefined && proxyEnv === undefined && !hasFinalDot) return undefined;
   const agent = bundle === undefined ? new NamingAgent({ proxyEnv }) : new BundleAgent(bundle, { proxyEnv });
@@ -26,12 +26,15 @@ export function agentFor(
 }
 
 /** Reads the variables as curl does. Node.js ignores a proxy without a scheme, and needs a dot before a domain. */
-function proxyFrom(read: ReadVariable): AgentOptions["proxyEnv"] {
+function proxyFrom(read: ReadVariable, endpoint: string | undefined): AgentOptions["proxyEnv"] {
   const name = ["https_proxy", "HTTPS_PROXY"].find((name) => read(name) !== undefined);
   if (name === undefined) return undefined;
+  const hosts = (read("no_proxy") ?? read("NO_PROXY"))?.split(/[\s,]+/).filter(Boolean) ?? [];
   const text = read(name)!;
   const url = text.includes("://") ? text : `http://${text}`;
   if (!/^https?:/i.test(url) || !URL.canParse(url)) {
+    // The variable may be meant for other programs, such as a SOCKS proxy for curl.
+    if (hosts.some((host) => coversEndpoint(host, endpoint))) return undefined;
     const message = `${name}: "${maskedAddress(text)}" is not the URL of an HTTP proxy, such as http://proxy.example:3128`;
     throw new CliError(exitCodes.usage, message);
   }
@@ -41,9 +44,15 @@ function proxyFrom(read: ReadVariable): AgentOptions["proxyEnv"] {
   } catch {
     throw new CliError(exitCodes.usage, `${name}: write "%" in the user or the password as %25`);
   }
-  const hosts = (read("no_proxy") ?? read("NO_PROXY"))?.split(/[\s,]+/).filter(Boolean) ?? [];
   const NO_PROXY = hosts.flatMap((host) => [host, `.${host}`]).join(",");
   return { HTTPS_PROXY: href, NO_PROXY };
+}
+
+/** Whether an entry of NO_PROXY names the host of the endpoint, or one of its domains. */
+function coversEndpoint(entry: string, endpoint: string | undefined): boolean {
+  if (entry === "*") return true;
+  const domain = entry.toLowerCase().replace(/^\*?\./, "");
+  return endpoint !== undefined && `.${new URL(endpoint).hostname}`.endsWith(`.${domain}`);
 }
 
 /**
