@@ -18,7 +18,7 @@ const SILENCE_MAX_MS = 120_000;
 
 const CONNECT_MAX_MS = 10_000;
 
-const kmsMethods = ["aws:kms", "aws:kms:dsse"];
+const kmsMethods = ["aws:kms", "aws:kms:dsse"] as const;
 
 const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
 
@@ -98,12 +98,13 @@ function sendMd5({ middlewareStack }: S3Client): void {
 /** The policy of a bucket may refuse uploads that don't ask for encryption by the server. */
 function askForEncryption({ middlewareStack }: S3Client, read: ReadVariable): void {
   const SSEKMSKeyId = read("RSTORE_S3_SSE_KMS_KEY_ID");
-  const ServerSideEncryption = read("RSTORE_S3_SSE") ?? (SSEKMSKeyId === undefined ? undefined : "aws:kms");
-  if (ServerSideEncryption === undefined) return;
-  const allowed = SSEKMSKeyId === undefined ? ["AES256", ...kmsMethods] : kmsMethods;
-  if (!allowed.includes(ServerSideEncryption)) {
+  const method = read("RSTORE_S3_SSE") ?? (SSEKMSKeyId === undefined ? undefined : "aws:kms");
+  if (method === undefined) return;
+  const allowed = SSEKMSKeyId === undefined ? (["AES256", ...kmsMethods] as const) : kmsMethods;
+  const ServerSideEncryption = allowed.find((name) => name === method);
+  if (ServerSideEncryption === undefined) {
     const cause = SSEKMSKeyId === undefined ? "" : " with RSTORE_S3_SSE_KMS_KEY_ID";
-    const message = `RSTORE_S3_SSE is "${ServerSideEncryption}", but must be one of ${allowed.join(", ")}${cause}`;
+    const message = `RSTORE_S3_SSE is "${method}", but must be one of ${allowed.join(", ")}${cause}`;
     throw new CliError(exitCodes.usage, message);
   }
   middlewareStack.add(
