@@ -41,24 +41,24 @@ export function hintPrefix(message: string): string {
   return message.startsWith("error: option '--prefix") ? `${message}${hint}\n` : message;
 }
 
-/** The flags of etcdctl for TLS, each with the flags of the import for the etcd and for rstore. */
-const tlsFlags: Readonly<Record<string, readonly [string, string]>> = {
-  cacert: ["--etcd-cacert", "--ca-file"],
-  cert: ["--etcd-cert", "--cert-file"],
-  key: ["--etcd-key", "--key-file"],
-};
-
-/** Users copy the flags of etcdctl to the import, which connects to two stores. */
-export function hintEtcdFlag(message: string): string {
-  const unknown = /^(error: unknown option '--(cacert|cert|key)(?:=.*)?')(\n\(Did you mean [^)]*\))?/;
-  return message.replace(unknown, (_, error, name) => {
-    const [forEtcd, forStore] = tlsFlags[name]!;
-    return `${error}\n(Did you mean ${forEtcd} for the etcd, or ${forStore} for rstore?)`;
-  });
+/** Replaces the parser's guess for an unknown option with the hint for that option, if there is one. */
+function hintOptions(hints: Readonly<Record<string, string>>): (message: string) => string {
+  const unknown = /^(error: unknown option '--([\w-]+)(?:=.*)?')(\n\(Did you mean [^)]*\))?/;
+  return (message) =>
+    message.replace(unknown, (all, error, name) =>
+      Object.hasOwn(hints, name) ? `${error}\n(${hints[name]})` : all,
+    );
 }
 
-/** The flags of `etcdutl snapshot restore` that `rstore restore` lacks, each with its hint. */
-const restoreFlags: Readonly<Record<string, string>> = {
+/** Users give etcdctl's flags for TLS to `rstore import`, which connects to both an etcd and rstore. */
+export const hintEtcdFlag = hintOptions({
+  cacert: "Did you mean --etcd-cacert for the etcd, or --ca-file for rstore?",
+  cert: "Did you mean --etcd-cert for the etcd, or --cert-file for rstore?",
+  key: "Did you mean --etcd-key for the etcd, or --key-file for rstore?",
+});
+
+/** Users give the flags of `etcdutl snapshot restore` to `rstore restore`. */
+export const hintRestoreFlag = hintOptions({
   "bump-revision": "Did you mean --raise-revision?",
   "initial-advertise-peer-urls": "Did you mean --peer-advertise?",
   "initial-cluster":
@@ -67,12 +67,4 @@ const restoreFlags: Readonly<Record<string, string>> = {
   "mark-compacted": "leave it out: a restore always compacts the history",
   "skip-hash-check": "leave it out: a restore always checks the file",
   "wal-dir": "leave it out: the log is in the data directory",
-};
-
-/** Users copy the flags from their scripts for etcd. */
-export function hintRestoreFlag(message: string): string {
-  const unknown = /^(error: unknown option '--([\w-]+)(?:=.*)?')(\n\(Did you mean [^)]*\))?/;
-  return message.replace(unknown, (all, error, name) =>
-    Object.hasOwn(restoreFlags, name) ? `${error}\n(${restoreFlags[name]})` : all,
-  );
-}
+});

@@ -111,13 +111,22 @@ The JSON output of every command: docs/reference/cli.md in the repository of rst
     command.commands.forEach(visit);
   };
   visit(program);
-  hintAfterErrors(program, hintUnknownCommand);
-  hintAfterErrors(program.commands.find((command) => command.name() === "put")!, hintDashedValue);
-  hintAfterErrors(program.commands.find((command) => command.name() === "get")!, hintRange);
-  hintAfterErrors(program.commands.find((command) => command.name() === "range")!, hintPrefix);
-  hintAfterErrors(program.commands.find((command) => command.name() === "import")!, hintEtcdFlag);
-  hintAfterErrors(program.commands.find((command) => command.name() === "restore")!, hintRestoreFlag);
+  addHints(program);
   return program;
+}
+
+function addHints(program: Command): void {
+  hintAfterErrors(program, hintUnknownCommand);
+  const hints = {
+    put: hintDashedValue,
+    get: hintRange,
+    range: hintPrefix,
+    import: hintEtcdFlag,
+    restore: hintRestoreFlag,
+  };
+  for (const [name, hint] of Object.entries(hints)) {
+    hintAfterErrors(program.commands.find((command) => command.name() === name)!, hint);
+  }
 }
 
 function hintAfterErrors(command: Command, withHint: (message: string) => string): void {
