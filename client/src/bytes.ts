@@ -17,7 +17,7 @@ export function bytesFrom(value: BytesLike, field = "value"): Uint8Array {
   }
   try {
     if (isUint8Array(value)) {
-      // A view that has lost its memory looks empty, but `at` throws for it.
+      // A Uint8Array whose buffer was transferred has length 0. Unlike an empty one, it throws in `at`.
       if (value.length === 0) value.at(0);
       return value;
     }

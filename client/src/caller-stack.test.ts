@@ -24,7 +24,7 @@ test.each<[string, (client: Client) => Promise<unknown>]>([
   expect(error.stack).toContain("functionOfTheProgram");
 });
 
-test("the stack of a refusal names the function that awaits the call, and the error keeps its fields", async () => {
+test("the error of a refused call keeps its fields, and its stack names the calling function", async () => {
   const client = clientOf([await replica()]);
   const { revision } = await client.put("a", "1");
   const error = await failure(functionOfTheProgram(() => client.put("a", "2", { expectedModRevision: 0n })));

@@ -56,7 +56,7 @@ export class KeyScope {
     if (rangeEnd !== undefined && isToEnd) {
       throw invalidField("toEnd", "is not allowed together with rangeEnd");
     }
-    // An empty end would select one key here, but all further keys in a range.
+    // An empty rangeEnd is ambiguous: a watch or a compare would take one key, but `range` reads to the end.
     if (rangeEnd !== undefined && bytesFrom(rangeEnd, "rangeEnd").length === 0) {
       throw invalidField("rangeEnd", "must not be empty: leave it out for one key, or use toEnd");
     }

@@ -35,7 +35,7 @@ describe.each<[string, (client: Client) => AsyncGenerator<unknown, void, undefin
     await expect.poll(() => [call.aborted, stream.closed]).toEqual([true, true]);
   });
 
-  test("ends a next call that waits for a change without an error at return", async () => {
+  test("resolves a waiting next() without an error when return() is called", async () => {
     const { client, watching } = await quietReplica();
     const iterator = iterate(client);
     // `leaders` first reports that nobody leads.

@@ -149,7 +149,7 @@ test("a transaction is repeated if its function catches the error of a compacted
   expect(await transact(store, increment, { timeoutMs: 600_000 })).toBe(42);
 });
 
-test("a commit with an unknown outcome is not repeated because a read that was not awaited is compacted", async () => {
+test("a compacted read during the commit does not repeat a transaction whose outcome is unknown", async () => {
   const lost = new RstoreError("unavailable", "the connection broke", { outcome: "unknown" });
   let leaked: Transaction;
   const txn = vi.fn(async () => {

@@ -192,10 +192,10 @@ export class Transaction {
   /** Records the error of a read, and returns the error to throw. */
   #failed(error: unknown): unknown {
     this.#failedRead ??= { error };
-    // A read during the commit must not cause another attempt, because the commit may be applied.
+    // Once the commit has begun, a compacted read must not repeat the transaction: its writes could be applied twice.
     if (!this.#isClosed && error instanceof RstoreError && error.reason === "compacted")
       this.#compacted ??= error;
-    // Later reads also wait for the first one, and a stack ends at a promise that several functions await.
+    // All reads await the first one, so the stack of its error does not show which function called this read.
     return withCallerStack(error);
   }
 }

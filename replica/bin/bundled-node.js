@@ -34,7 +34,7 @@ export function runOnBundledNode(name, script, launcherVariable) {
     // For a signal that does not end this process.
     process.exitCode = 128 + constants.signals[signal];
     process.removeAllListeners(signal);
-    // No file can be created there. A core dump of this process would replace that of the program.
+    // The launcher's core dump would overwrite that of its child. In /proc, the kernel can't write one.
     if (existsSync("/proc")) process.chdir("/proc");
     process.kill(process.pid, signal);
   });

@@ -11,7 +11,7 @@ import { cleanEnvironment } from "../cluster/replica-process.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The arguments of a program that calls `url` again and again. */
+/** Returns command-line arguments with which the program keeps sending requests to `url`. */
 type Arguments = (url: string, folder: string) => readonly string[];
 
 const ofReplica: Arguments = (url, folder) => [

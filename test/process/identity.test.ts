@@ -168,7 +168,7 @@ describe("a directory", () => {
   });
 });
 
-it("an original that comes back after its copy has run says what to do (B2)", async () => {
+it("a replica that is refused because a copy of its directory has run says how to replace it (B2)", async () => {
   const cluster = await clusterForTest(3);
   const follower = await cluster.follower();
   await follower.stop();

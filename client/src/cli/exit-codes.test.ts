@@ -41,7 +41,7 @@ it.each([
   expect(adviceFrom(closed)).toContain("--connections-max");
 });
 
-it("a host without a free local port is not told to start a replica", () => {
+it("the advice for EADDRNOTAVAIL says that this host has no free local port", () => {
   const message = "can't connect to http://a:4001: connect EADDRNOTAVAIL 10.0.0.1:4001 - Local (0.0.0.0:0)";
   expect(adviceFrom(new RstoreError("unavailable", message))).toMatch(/^this host has no free local port/);
 });

@@ -109,7 +109,7 @@ async function withMissingLinks(context: CommandContext, asked: readonly Health[
 }
 
 function linkProblems({ disconnectedVoters, problems }: ReplicaStatus, asked: readonly Health[]): string[] {
-  // Another problem may be the cause, such as a disk that peers refuse.
+  // Don't blame the network if the member reports another problem, such as a disk that its peers refuse.
   const advice = problems.length === 0 ? ": check firewalls, DNS and certificates for its peer port" : "";
   const serving = asked.filter(({ error }) => error === undefined).flatMap(({ status }) => status ?? []);
   return disconnectedVoters.flatMap((id) => {

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { isatty } from "node:tty";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-/** For messages about empty input. A command in a container can't tell it from input that was not passed on. */
+/** Advice for empty standard input. In a container, the input is also empty if `exec` was run without -i. */
 export const execInputAdvice = "`kubectl exec` and `docker exec` pass input on only with -i";
 
 /** Standard input. If it can't be read, the first read fails with a message that says why. */

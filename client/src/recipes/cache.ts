@@ -74,7 +74,7 @@ export class PrefixCache {
     return keyValue === undefined ? undefined : new TextDecoder().decode(keyValue.value);
   }
 
-  /** The key-values of the present revision, in no particular order. A loop over them does not see later changes. */
+  /** Returns the cached key-values, in no particular order. Changes that arrive after this call are not included. */
   values(): IterableIterator<KeyValue> {
     this.#check();
     return [...this.#keyValues.values()].values();
@@ -111,7 +111,7 @@ export class PrefixCache {
   /** If the watch has failed, the cache throws its error instead of returning old values. */
   #check(): void {
     if (this.#failure === undefined) return;
-    // A caller recognizes the reason of its own signal by identity, as `leaders` does.
+    // Don't copy the abort reason: callers such as `leaders` compare the error with `signal.reason`.
     throw this.#failure === this.#options.signal?.reason ? this.#failure : withCallerStack(this.#failure);
   }
 

@@ -13,7 +13,7 @@ export interface Finding {
   readonly message: string;
   /** The operator reconciles again soon, because no event reports the end of this state. Only for `PlanInput.findings`. */
   readonly isBrief?: boolean;
-  /** New processes may fail to start, so a rolling change waits. Only for `PlanInput.findings`. */
+  /** A replica that restarts now may fail to start, so rolling changes wait. Read only from `PlanInput.findings`. */
   readonly endangersRestart?: boolean;
 }
 

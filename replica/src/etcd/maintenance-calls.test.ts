@@ -57,7 +57,7 @@ it("Status reports whether the member is a learner", () => {
   expect(statusOf({ role: "follower" }).isLearner).toBe(false);
 });
 
-it("Status lists a missing leader and the alarm NOSPACE as errors (etcd#9163)", () => {
+it("Status reports errors when there is no leader and when the disk is full (etcd#9163)", () => {
   const [noLeader, noSpace] = ["etcdserver: no leader", "memberID:1 alarm:NOSPACE "];
   expect(statusOf({}).errors).toEqual([]);
   expect(statusOf({ leaderId: 0n }).errors).toEqual([noLeader]);

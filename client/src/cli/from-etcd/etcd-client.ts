@@ -336,7 +336,7 @@ const advice: Advice = [
   ],
 ];
 
-/** With `--password`, etcdctl logs in as a user whose name has a colon. */
+/** etcdctl allows a colon in a user name if it gets `--password`. `--etcd-user` always splits at the first colon. */
 const colonAdvice: Advice = [
   [
     /authentication failed/,

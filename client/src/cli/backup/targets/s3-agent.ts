@@ -25,7 +25,10 @@ export function agentFor(
   return agent;
 }
 
-/** Reads the variables as curl does. Node.js ignores a proxy without a scheme, and needs a dot before a domain. */
+/**
+ * Converts HTTPS_PROXY and NO_PROXY from the forms that curl accepts. Node.js needs a scheme in the proxy's URL, and a
+ * leading dot to match the hosts of a domain.
+ */
 function proxyFrom(read: ReadVariable, endpoint: string | undefined): AgentOptions["proxyEnv"] {
   const name = ["https_proxy", "HTTPS_PROXY"].find((name) => read(name) !== undefined);
   if (name === undefined) return undefined;
@@ -33,7 +36,7 @@ function proxyFrom(read: ReadVariable, endpoint: string | undefined): AgentOptio
   const text = read(name)!;
   const url = text.includes("://") ? text : `http://${text}`;
   if (!/^https?:/i.test(url) || !URL.canParse(url)) {
-    // The variable may be meant for other programs, such as a SOCKS proxy for curl.
+    // An unsupported proxy, such as a SOCKS proxy for curl, is no error if NO_PROXY excludes the S3 server.
     if (hosts.some((host) => coversEndpoint(host, endpoint))) return undefined;
     const message = `${name}: "${maskedAddress(text)}" is not the URL of an HTTP proxy, such as http://proxy.example:3128`;
     throw new CliError(exitCodes.usage, message);
@@ -66,7 +69,7 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
       clearTimeout(timer);
       if (error?.syscall === "connect" || error?.syscall === "getaddrinfo")
         error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
-      // The SDK retries by the code. An error without a status means that the proxy closed the connection.
+      // The SDK retries ECONNRESET. Use that code if the proxy answers 5xx, or closes the connection without an answer.
       if (error?.code === "ERR_PROXY_TUNNEL" && (error.statusCode ?? 500) >= 500) error.code = "ECONNRESET";
       callback?.(error, tunnel);
       // Node.js leaves the connection open after a refusal by the proxy.
@@ -78,7 +81,8 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
     }, connectMaxMs);
     socket.once("close", () => clearTimeout(timer));
     socket.once("secureConnect", () => {
-      // The agent lists a direct connection at once. Otherwise this was only the handshake with the proxy.
+      // With an https proxy this event comes before the tunnel is open, so the timer must keep running.
+      // Only a direct connection to S3 is in `agent.sockets` at this point.
       const isDirect = Object.values(agent.sockets)
         .flat()
         .some((listed) => listed === socket);

@@ -146,7 +146,7 @@ function configFrom(
     ...(readKeys() !== undefined && {
       credentials: async () => ({ ...readKeys()!, expiration: new Date() }),
     }),
-    // The SDK passes this on to its reader of the AWS configuration files.
+    // Without this option, the SDK reads the AWS credentials file only once.
     ...(readKeys() === undefined && { ignoreCache: true }),
     requestHandler: {
       connectionTimeout: CONNECT_MAX_MS,
