@@ -80,6 +80,13 @@ it("verifies the certificate of a server behind the proxy", async () => {
   await expect(listed).rejects.toThrow("not from a trusted authority");
 });
 
+it("names the variable for the authority of a proxy with TLS", async () => {
+  const { list, port } = await startBehindProxy();
+  await expect(list({ HTTPS_PROXY: `https://127.0.0.1:${port}` })).rejects.toThrow(
+    /the proxy in HTTPS_PROXY .* NODE_EXTRA_CA_CERTS$/,
+  );
+});
+
 it.each(["localhost, 127.0.0.1", "0.0.1", "*"])("leaves the proxy out with NO_PROXY=%s", async (NO_PROXY) => {
   const { list, tunnels, port, address } = await startBehindProxy();
   const AWS_ENDPOINT_URL_S3 = `https://127.0.0.1:${port}`;

@@ -1,7 +1,10 @@
 import { readFileSync } from "node:fs";
 import { Agent, type AgentOptions } from "node:https";
+import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
+import { connectionFailure, isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import { maskedAddress } from "../../../masked-address.ts";
 import { CliError, exitCodes } from "../../exit-codes.ts";
 
@@ -67,11 +70,7 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
   agent.createConnection = (options, callback) => {
     const socket = connect(options, (error: TunnelError | null, tunnel) => {
       clearTimeout(timer);
-      if (error?.syscall === "connect" || error?.syscall === "getaddrinfo")
-        error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
-      // The SDK retries ECONNRESET. Use that code if the proxy answers 5xx, or closes the connection without an answer.
-      if (error?.code === "ERR_PROXY_TUNNEL" && (error.statusCode ?? 500) >= 500) error.code = "ECONNRESET";
-      callback?.(error, tunnel);
+      callback?.(error && tunnelError(error, socket), tunnel);
       // Node.js leaves the connection open after a refusal by the proxy.
       if (error) socket.destroy();
     })!;
@@ -90,6 +89,23 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
     });
     return socket;
   };
+}
+
+/** The error for the SDK when a tunnel does not open. `socket` is the connection to the proxy. */
+function tunnelError(error: TunnelError, socket: Duplex): Error {
+  if (socket instanceof TLSSocket && socket.authorizationError) {
+    const advice = "name its authority's file in NODE_EXTRA_CA_CERTS";
+    const reason = isWithoutIssuer(error.code ?? "")
+      ? `its certificate is not from a trusted authority: ${advice}`
+      : connectionFailure(error);
+    // With the code or the cause of the original, the message would be about the certificate of the S3 server.
+    return new Error(`the proxy in HTTPS_PROXY can't be used: ${reason}`);
+  }
+  if (error.syscall === "connect" || error.syscall === "getaddrinfo")
+    error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
+  // The SDK retries ECONNRESET. Use that code if the proxy answers 5xx, or closes the connection without an answer.
+  if (error.code === "ERR_PROXY_TUNNEL" && (error.statusCode ?? 500) >= 500) error.code = "ECONNRESET";
+  return error;
 }
 
 /** Sends the TLS server name without a final dot, which TLS does not allow. */
