@@ -191,6 +191,16 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ clientListen: "0.0.0.0:4001" }, /set --client-advertise/],
     [{ peerListen: "[::]:4101" }, /set --peer-advertise/],
     [{ peerAdvertise: "https://a:4101" }, /--peer-advertise: give an http URL, also with TLS, .*:4101/],
+    [{ peerAdvertise: "http://a:4101,http://b:4101" }, /--peer-advertise: give one URL, not a list/],
+    [{ clientAdvertise: "http://a:4001,http://b:4001" }, /--client-advertise: give one URL, not a list/],
+    [
+      { clientListen: "10.0.0.1:4001,127.0.0.1:4001" },
+      /--client-listen: give one .* 0.0.0.0:4001 stands for all/,
+    ],
+    [
+      { etcdListen: "10.0.0.1:2379,127.0.0.1:2379" },
+      /--etcd-listen: give one .* 0.0.0.0:2379 stands for all/,
+    ],
     [{ join: "https://a:4101" }, /--join: give http URLs, also with TLS/],
     [{ clientAdvertise: "a:4001" }, /--client-advertise: give an http or https URL/],
     [{ traceEndpoint: "collector:4318" }, /--trace-endpoint: give an http or https URL/],

@@ -39,17 +39,29 @@ export const milliseconds = z.preprocess(
     .positive()
     .max(TIMER_MAX_MS),
 );
+/** The options of etcd for addresses and URLs take lists. */
+const isList = (value: unknown) => typeof value === "string" && value.includes(",");
+/** The message for an invalid address. */
+export const addressError =
+  (examplePort: number) =>
+  ({ input }: { readonly input?: unknown }) =>
+    isList(input)
+      ? `give one host:port, not a list; 0.0.0.0:${examplePort} stands for all IPv4 addresses of the host`
+      : `give host:port, such as 0.0.0.0:${examplePort}`;
 export const address = (examplePort: number) =>
   z
     .string()
     .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, {
-      error: `give host:port, such as 0.0.0.0:${examplePort}`,
+      error: addressError(examplePort),
       abort: true,
     })
     .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
 /** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
-const urlOrEmpty = (protocol: RegExp, error: string) =>
-  z.union([z.literal(""), z.url({ protocol, error })], error);
+function urlOrEmpty(protocol: RegExp, advice: string) {
+  const error = ({ input }: { readonly input?: unknown }) =>
+    isList(input) ? "give one URL, not a list" : advice;
+  return z.union([z.literal(""), z.url({ protocol, error })], { error });
+}
 export const url = urlOrEmpty(/^http$/, "give an http URL, also with TLS, such as http://a.example:4101");
 export const peerUrls = z
   .string()
