@@ -93,6 +93,15 @@ test("a replica refuses streams during a reset, and ignores refusals of its own"
   expect(metrics.refusedByPeers.labels({ reason: "removed" }).value).toBe(1);
 });
 
+test.each([
+  ["is being reset", { resetting: true }],
+  ["is stopping", { stopping: true, directory: { identity: {} } }],
+  ["was removed", { directory: { identity: { removedIndex: 5n } } }],
+])("a refusal, which both members log, says that the refusing member %s", async (state, lifecycle) => {
+  const refusal = await deskWith(lifecycle as unknown as Lifecycle).admit(hello);
+  expect(refusal).toEqual({ reason: "not-ready", message: `the refusing member ${state}` });
+});
+
 test("a member answers any sender, also on a stream from before it was a member", () => {
   const connected: (readonly PeerAddress[])[] = [];
   const peers = new PeerDirectory(2n, (all) => connected.push(all), limits);

@@ -76,10 +76,12 @@ export class PeerDesk implements PeerHandler {
   }
 
   async admit(hello: PeerHello): Promise<PeerRefusal | undefined> {
-    if (this.#lifecycle.resetting) return { reason: "not-ready", message: "the replica is being reset" };
+    if (this.#lifecycle.resetting)
+      return { reason: "not-ready", message: "the refusing member is being reset" };
     const { memberId, clusterId, removedIndex } = this.#lifecycle.directory.identity;
-    if (this.#lifecycle.stopping) return { reason: "not-ready", message: "the replica is stopping" };
-    if (removedIndex !== undefined) return { reason: "not-ready", message: "this member was removed" };
+    if (this.#lifecycle.stopping) return { reason: "not-ready", message: "the refusing member is stopping" };
+    if (removedIndex !== undefined)
+      return { reason: "not-ready", message: "the refusing member was removed" };
     const member = this.#lifecycle.member;
     const refusal = this.#gate.judge(hello, {
       memberId,

@@ -49,7 +49,7 @@ export class PeerGate {
     if (hello.protocolVersion !== PEER_PROTOCOL_VERSION) {
       return {
         reason: "unsupported-version",
-        message: `protocol ${hello.protocolVersion}, this member supports ${PEER_PROTOCOL_VERSION}`,
+        message: `protocol ${hello.protocolVersion}, the refusing member supports ${PEER_PROTOCOL_VERSION}`,
       };
     }
     if (hello.to !== state.memberId) return { reason: "wrong-member", memberId: state.memberId };
@@ -67,7 +67,7 @@ export class PeerGate {
     const before = this.#remembered.get(hello.from);
     const stale = (what: string): PeerRefusal => ({
       reason: "stale-disk",
-      message: `the disk of the member is an old copy: ${what}; remove the member and add a blank one instead`,
+      message: `the disk of the refused member is an old copy: ${what}; remove the member and add a blank one instead`,
     });
     if (before !== undefined && hello.incarnation < before.incarnation) {
       const where = before.peerUrl === hello.peerUrl ? "" : ` at ${before.peerUrl}`;

@@ -9,5 +9,5 @@ test("every refusal is explained by a text of its own, without punctuation of th
     refusalDetail({ reason: "not-ready", message: "starting" }),
   ];
   for (const detail of details) expect(detail).toMatch(/^\w.*\w$/);
-  expect(details[2]).toContain("index 7");
+  expect(details[2]).toMatch(/^the refused member .* index 7$/);
 });

@@ -9,7 +9,7 @@ export function refusalDetail(refusal: PeerRefusal): string {
     case "wrong-member":
       return `member ${formatId(refusal.memberId)} has the address now`;
     case "removed":
-      return `the member was removed by the configuration at index ${refusal.index}`;
+      return `the refused member was removed by the configuration at index ${refusal.index}`;
     default:
       return refusal.message;
   }
