@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
+import { makeArchive } from "../../debug/make-archive.ts";
 import { type BackupBlock, BackupReader } from "./backup-reader.ts";
 import { BackupWriter, type WriterOptions } from "./backup-writer.ts";
 import { BLOCK_HEAD_BYTES } from "./block.ts";
@@ -109,6 +110,18 @@ describe("a backup file", () => {
       /x.backup is not a backup of rstore$/,
     );
     await expect(read([gzipSync("a snapshot")])).rejects.toThrow("compressed file: unpack it first");
+  });
+
+  it("is refused with the advice to unpack it if it is a tar archive or compressed by bzip2 or lz4", async () => {
+    const tar = gunzipSync(
+      await makeArchive([{ path: "snapshot.db", content: "keys" }], "etcd", new Date(0)),
+    );
+    await expect(read([tar.subarray(0, 100), tar.subarray(100)])).rejects.toThrow(
+      "x.backup is not a backup of rstore. It is a tar archive: unpack it first",
+    );
+    for (const start of ["425a6839314159265359", "04224d186440a7"]) {
+      await expect(read([Buffer.from(start, "hex")])).rejects.toThrow("compressed file: unpack it first");
+    }
   });
 
   it("is refused without its key, and with another one", async () => {

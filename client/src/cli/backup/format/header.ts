@@ -54,8 +54,18 @@ export function encodeHeader(header: BackupHeader): Buffer {
   return bytes;
 }
 
-/** The first bytes of gzip, zip, zstd and xz, in which other tools keep the snapshots of etcd. */
-const PACKED = /^(1f8b|504b0304|28b52ffd|fd377a58)/;
+/** The first bytes of gzip, zip, zstd, xz, bzip2 and lz4, in which other tools keep the snapshots of etcd. */
+const PACKED = /^(1f8b|504b0304|28b52ffd|fd377a58|425a68|04224d18)/;
+/** A tar archive begins with the name of its first file. Its magic number comes later. */
+const TAR_MAGIC = { text: "ustar", offset: 257 };
+
+async function adviceToUnpack(start: Buffer, source: ByteSource): Promise<string> {
+  const rest = await source.take(TAR_MAGIC.offset + TAR_MAGIC.text.length - start.length);
+  const bytes = Buffer.concat([start, rest]);
+  if (bytes.toString("latin1", TAR_MAGIC.offset) === TAR_MAGIC.text)
+    return ". It is a tar archive: unpack it first";
+  return PACKED.test(bytes.toString("hex")) ? ". It is a compressed file: unpack it first" : "";
+}
 
 export async function readHeader(
   source: ByteSource,
@@ -65,9 +75,7 @@ export async function readHeader(
   const begins = fixed.subarray(0, MAGIC.length);
   if (fixed.length === 0) throw new BackupError(`${name} is empty`);
   if (!begins.equals(MAGIC.subarray(0, begins.length))) {
-    const isPacked = PACKED.test(Buffer.from(begins).toString("hex"));
-    const advice = isPacked ? ". It is a compressed file: unpack it first" : "";
-    throw new BackupError(`${name} is not a backup of rstore${advice}`);
+    throw new BackupError(`${name} is not a backup of rstore${await adviceToUnpack(fixed, source)}`);
   }
   if (fixed.length < FIXED_BYTES) throw new BackupError(`${name} is cut off in its header`);
   const version = fixed.readUInt32BE(MAGIC.length);
