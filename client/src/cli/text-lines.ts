@@ -15,16 +15,18 @@ const carriageReturn = 0x0d;
 
 /**
  * The lines of a text file. The text may be compressed by gzip, have a byte-order mark, be in UTF-16 or have CRLF line
- * ends. Messages refer to the text by `name`.
+ * ends. Messages refer to the text by `name`. `checkFirstLine` gets the bytes of that line before they are decoded.
  */
 export async function* textLines(
   source: AsyncIterable<Uint8Array | string>,
   name: string,
+  checkFirstLine?: (bytes: Uint8Array, name: string) => void,
 ): AsyncGenerator<TextLine, void, undefined> {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   let number = 0;
   for await (const bytes of byteLines(utf8From(await uncompressed(source, name)), () => number + 1, name)) {
     number++;
+    if (number === 1) checkFirstLine?.(bytes, name);
     try {
       yield { number, text: decoder.decode(bytes) };
     } catch (cause) {

@@ -454,6 +454,19 @@ describe("an import", () => {
     expect(String(stderr.read())).toMatch(/^rstore: standard input is empty/);
   });
 
+  const snapshotStart = Buffer.from("00000000000000000400000000000000edda0ced02000000", "hex");
+  test.each([
+    ["a snapshot of etcd", snapshotStart, "is a snapshot of etcd, not an export: `rstore restore"],
+    ["a compressed snapshot", gzipSync(snapshotStart), "is a snapshot of etcd, not an export"],
+    ["a backup", Buffer.from("RSTOREBK\0\0\0\x01"), "is a backup, not an export: `rstore restore"],
+    ["a tar archive", Buffer.from(`${"keys".padEnd(257, "\0")}ustar`), "is a tar archive: unpack it first"],
+  ])("says what to do with %s", async (_, bytes, advice) => {
+    const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+    stdin.end(bytes);
+    expect(await run(["import", "--dry-run"], { stdin, stdout, stderr, env: {}, cwd: "/" })).toBe(2);
+    expect(String(stderr.read())).toContain(`standard input ${advice}`);
+  });
+
   test.each([
     ["text", Buffer.from("nonsense\n")],
     ["gzip", gzipSync("nonsense\n")],

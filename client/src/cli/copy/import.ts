@@ -16,6 +16,7 @@ import { type KeyLine, parseExportLine, parseSkippedLine } from "./key-line.ts";
 import { openSource, type Source } from "./open-source.ts";
 import { numberText, ProgressBar } from "./progress-bar.ts";
 import { PutWindow } from "./put-window.ts";
+import { refuseOtherFormat } from "./refuse-other-format.ts";
 
 export interface ImportOptions {
   /** Undefined: standard input. */
@@ -121,7 +122,7 @@ async function readInto(
   const bar = new ProgressBar(context.io, options.dryRun ? "checking" : "importing");
   let lastLine = 0;
   try {
-    for await (const { number, text: raw } of textLines(stream, name)) {
+    for await (const { number, text: raw } of textLines(stream, name, refuseOtherFormat)) {
       // Each of several joined files may begin with a byte-order mark.
       const text = raw.replace(/^\uFEFF/, "");
       if (text.trim() === "") continue;
