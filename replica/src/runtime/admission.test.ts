@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { planAdmission } from "./admission.ts";
-import type { MemberListing } from "./replica-api.ts";
+import { Admissions, planAdmission } from "./admission.ts";
+import type { JoinToken } from "./invitations.ts";
+import type { MemberListing, ReplicaApi } from "./replica-api.ts";
 
 type Listing = Pick<MemberListing, "members" | "progress">;
 
@@ -101,5 +102,36 @@ describe("a replica that asks for a place", () => {
   test("is refused with the address of a member that runs", () => {
     expect(() => planFor(12, listingOf([1, "voter", true], [2, "voter", true]))).toThrow(/--peer-advertise/);
     expect(() => planFor(11, listingOf([1, "voter", false]))).toThrow(/--peer-advertise/);
+  });
+});
+
+describe("a learner that would be the second voter", () => {
+  /** Returns a function by which a replica asks the leader for a place, and gets its kind. */
+  function leaderWith(token: JoinToken | undefined) {
+    const listing = listingOf([1, "voter", true], [2, "learner", true]);
+    const admissions = new Admissions({
+      answerState: () => ({ clusterId: 7n, leaderId: 1n, memberId: 1n }),
+      listMembers: async () => ({ ...listing, committed: true, invitations: [] }),
+      changeMembership: async () => {},
+    } as unknown as ReplicaApi);
+    return async (id: number, nowMs: number) => {
+      const newcomer = { ...serverAt(id), clusterId: 0n };
+      return (await admissions.admit(newcomer, token, { deadlineMs: nowMs + 1 }, { nowMs, wallMs: 0 })).kind;
+    };
+  }
+
+  test("waits 10 seconds for another replica that asks for a place (A5)", async () => {
+    const ask = leaderWith(undefined);
+    for (const nowMs of [0, 5_000, 9_999]) {
+      await ask(3, nowMs);
+      expect(await ask(2, nowMs)).toBe("learner");
+    }
+    expect(await ask(2, 10_000)).toBe("voter");
+  });
+
+  test("does not wait for a replica that has no invitation", async () => {
+    const ask = leaderWith({ isEmpty: true, digest: new Uint8Array(32) });
+    await expect(ask(3, 0)).rejects.toThrow("admits only invited replicas");
+    expect(await ask(2, 0)).toBe("voter");
   });
 });

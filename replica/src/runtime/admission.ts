@@ -68,18 +68,15 @@ export class Admissions {
       const leader = listing.members.find(({ id }) => id === leaderId);
       return { kind: undefined, leaderPeerUrl: leader?.peerUrl ?? "" };
     }
+    const { invitations, members, configurationIndex } = listing;
+    const isNew = !members.some(({ id }) => id === newcomer.id);
+    // Checked first, so that no learner waits for a replica that is refused.
+    const left = isNew && token ? withoutInvitation(invitations, token, time.wallMs) : invitations;
     const company = this.#companyOf(newcomer.id, listing, time.nowMs);
     if (listing.joint || !listing.committed) return { kind: undefined, leaderPeerUrl: "" };
     const target = planAdmission(listing, memberId, newcomer, company);
-    if (target !== undefined) {
-      const { invitations, members, configurationIndex } = listing;
-      const isNew = !members.some(({ id }) => id === newcomer.id);
-      const left = isNew && token ? withoutInvitation(invitations, token, time.wallMs) : invitations;
-      await this.#api.changeMembership(configurationIndex, target, options, left);
-    }
-    const isVoter = (target ?? listing.members).some(
-      ({ id, kind }) => id === newcomer.id && kind === "voter",
-    );
+    if (target !== undefined) await this.#api.changeMembership(configurationIndex, target, options, left);
+    const isVoter = (target ?? members).some(({ id, kind }) => id === newcomer.id && kind === "voter");
     return { kind: isVoter ? "voter" : "learner", leaderPeerUrl: "" };
   }
 
