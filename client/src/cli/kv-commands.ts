@@ -95,7 +95,7 @@ ${example("rstore put greeting hello", "rstore put report - < report.pdf", "rsto
       if (flags.keepValue === true && valueText !== undefined) {
         throw new CliError(exitCodes.usage, "--keep-value takes no value");
       }
-      const value = flags.keepValue === true ? undefined : await valueFrom(context, valueText);
+      const value = flags.keepValue === true ? undefined : await readValue(context, valueText);
       const { revision, previous } = await context.withClient((client) => put(client, key, value, flags));
       await context.print(
         {
@@ -143,7 +143,7 @@ async function put(
   throw new CliError(exitCodes.notApplied, `${why}; nothing was changed`);
 }
 
-async function valueFrom(context: CommandContext, text: string | undefined): Promise<Uint8Array> {
+async function readValue(context: CommandContext, text: string | undefined): Promise<Uint8Array> {
   const { io, options } = context;
   if (text === "-") return readInput(io);
   if (text !== undefined) return decodeArgument(text, options.encoding);

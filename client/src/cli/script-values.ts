@@ -1,7 +1,10 @@
 import { InvalidArgumentError } from "commander";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-/** Refuses a name or a folder that begins with `--`. It is probably a misspelt option, as in `--name $EMPTY --lerner`. */
+/**
+ * Refuses a name or a folder that begins with `--`. It is probably a misspelt option, as in `--name $EMPTY --lerner`.
+ * `checkDashes` refuses only known options, because other values, such as keys, may begin with `--`.
+ */
 export function valueFrom(text: string): string {
   if (text.startsWith("--")) throw new InvalidArgumentError("The value is missing before this option.");
   return text;

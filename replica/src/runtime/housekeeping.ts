@@ -90,6 +90,7 @@ export class Housekeeping {
       const { records, passed } = directory.store.scrubStep(budget);
       metrics.scrubbedRecords.increment(records);
       if (passed) metrics.scrubPasses.increment();
+      // The scrub reads `meta`, too. This check also finds missing and outdated records, and does not wait for the large tables.
       directory.store.checkMetaStep(budget);
       this.#crossCheck();
     } catch (error) {
