@@ -21,3 +21,8 @@ test("pages become smaller after a timeout, and stay small", async () => {
   for await (const _ of etcd.keys(1n, {})) keys++;
   expect({ keys, timeouts }).toEqual({ keys: stored.length, timeouts: 1 });
 });
+
+test("a prefix of only bytes 0xff has no upper bound, because etcd takes an empty end for a single key", () => {
+  const prefix = Uint8Array.of(0xff, 0xff);
+  expect(new EtcdRange({} as EtcdClient, prefix).bounds).toEqual({ key: prefix, rangeEnd: Uint8Array.of(0) });
+});
