@@ -355,11 +355,11 @@ async function startUp(keys: number, format: OutputFormat): Promise<void> {
     const rssAnonMib = row["RssAnon MiB"] as number;
     check(
       seconds <= startUpLimits.seconds,
-      `${phase} took ${seconds} s, the limit is ${startUpLimits.seconds}`,
+      `${phase} took ${seconds.toFixed(2)} s, the limit is ${startUpLimits.seconds}`,
     );
     check(
       rssAnonMib <= startUpLimits.rssAnonMib,
-      `${phase}: RssAnon of ${rssAnonMib} MiB, the limit is ${startUpLimits.rssAnonMib}`,
+      `${phase}: RssAnon of ${rssAnonMib.toFixed(1)} MiB, the limit is ${startUpLimits.rssAnonMib}`,
     );
   }
 }
@@ -382,7 +382,10 @@ async function smoke(format: OutputFormat): Promise<void> {
   };
   await throughput(options, format);
   const medianMs = await failover(3, format);
-  check(medianMs <= failoverLimitMs, `first write after ${medianMs} ms, the limit is ${failoverLimitMs}`);
+  check(
+    medianMs <= failoverLimitMs,
+    `first write after ${Math.round(medianMs)} ms, the limit is ${failoverLimitMs}`,
+  );
   await startUp(1_000_000, format);
   await commandLine(2, format);
   const scrapes = await measureScrapes({ replicas: 3, scrapes: 10, onRow });
