@@ -95,11 +95,11 @@ try {
     // A small backup ends by itself before the window does.
     const closed = once(create, "close");
     // The start of the command costs as much as some seconds of the copy.
-    await eventually("a backup that is under way", () =>
-      readdirSync(folder).some((name) => statSync(join(folder, name)).size > WARM_BYTES),
-    );
+    const isWarm = () => readdirSync(folder).some((name) => statSync(join(folder, name)).size > WARM_BYTES);
+    await eventually("a backup is under way or has ended", () => create.exitCode !== null || isWarm());
     const during = await rateOf();
     const isUnderWay = create.exitCode === null;
+    if (create.exitCode) throw new Error(`rstore backup create ended with code ${create.exitCode}`);
     create.kill("SIGTERM");
     await closed;
     const after = await rateOf();
