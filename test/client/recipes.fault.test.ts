@@ -4,6 +4,7 @@ import {
   leaders,
   PrefixCache,
   Queue,
+  RstoreError,
   type Turn,
   textFrom,
   withLock,
@@ -183,7 +184,9 @@ describe("a queue", () => {
       while (!stop.signal.aborted) {
         await queue
           .take(({ value }) => void done.push(textFrom(value)), { signal: stop.signal })
-          .catch(() => {});
+          .catch((error: unknown) => {
+            if (error instanceof RstoreError && error.reason === "closed") stop.abort();
+          });
       }
     })();
     let pushed = 0;

@@ -1,4 +1,4 @@
-import { type Client, textFrom } from "@rstore/client";
+import { type Client, RstoreError, textFrom } from "@rstore/client";
 import { expect, it } from "vitest";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 
@@ -8,7 +8,9 @@ function writeOn(client: Client): () => Promise<number> {
   const done = (async () => {
     let written = 0;
     while (!isOver) {
-      await client.put(`k/${written % 7}`, String(written)).catch(() => {});
+      await client.put(`k/${written % 7}`, String(written)).catch((error: unknown) => {
+        if (error instanceof RstoreError && error.reason === "closed") isOver = true;
+      });
       written++;
     }
     return written;

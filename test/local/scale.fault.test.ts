@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Client, textFrom } from "@rstore/client";
+import { type Client, RstoreError, textFrom } from "@rstore/client";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { type LocalFolder, memberIds, memberNames, patienceMs } from "./local-folder.ts";
@@ -18,6 +18,7 @@ function startWriter(client: Client) {
         written++;
       } catch (error) {
         failures.push(error);
+        if (error instanceof RstoreError && error.reason === "closed") return;
       }
     }
   })();

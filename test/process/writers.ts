@@ -1,10 +1,10 @@
 import { setTimeout as timer } from "node:timers/promises";
-import type { Client } from "@rstore/client";
+import { type Client, RstoreError } from "@rstore/client";
 
 /** For long tests: writers without a pause take all processor time, which slows down the starts of replicas. */
 export const lightLoad = { pauseMs: 50 };
 
-/** Writes until it is stopped, and records every failure. */
+/** Writes until it is stopped or the client is closed, and records every failure. */
 export function startWriters(client: Client, count: number, { pauseMs = 0 } = {}) {
   const failures: unknown[] = [];
   let written = 0;
@@ -16,6 +16,8 @@ export function startWriters(client: Client, count: number, { pauseMs = 0 } = {}
         written++;
       } catch (error) {
         failures.push(error);
+        // A closed client fails at once. The loop would then block the event loop.
+        if (error instanceof RstoreError && error.reason === "closed") return;
       }
       if (pauseMs > 0) await timer(pauseMs);
     }
