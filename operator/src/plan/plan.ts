@@ -107,7 +107,9 @@ function planAll(view: View): Outcome {
   const { recovery } = input.status;
   const clusterIds = clusterIdsOf(input);
   if (clusterIds.length > 1 && recovery?.startedTime === undefined) {
-    return { findings: [explainTwoClusters(view, clusterIds)] };
+    // People wait for the reason Paused before they stop a store.
+    const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
+    return { findings: [explainTwoClusters(view, clusterIds), ...paused] };
   }
   if (input.spec.paused) return planPaused(view);
   const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);
@@ -123,14 +125,16 @@ function planAll(view: View): Outcome {
  * voter.
  */
 function planPaused(view: View): Outcome {
-  // A spec that has lost fields pauses the store without `spec.paused`.
-  const isDefinitionOld = view.input.findings?.some(({ reason }) => reason === "OldDefinition") === true;
-  const cause = isDefinitionOld ? "the store is paused" : "spec.paused is set";
-  const message = `${cause}: only the disruption budget is updated`;
   return {
     steps: view.input.status.clusterId === undefined ? [] : planBudget(view),
-    findings: [progress("Paused", message)],
+    findings: [explainPause(view.input, "only the disruption budget is updated")],
   };
+}
+
+function explainPause({ findings = [] }: PlanInput, effect: string): Finding {
+  // A spec that has lost fields pauses the store without `spec.paused`.
+  const isDefinitionOld = findings.some(({ reason }) => reason === "OldDefinition");
+  return progress("Paused", `${isDefinitionOld ? "the store is paused" : "spec.paused is set"}: ${effect}`);
 }
 
 function firstTemplate({ template }: PlanInput): Outcome {

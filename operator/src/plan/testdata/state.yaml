@@ -24,6 +24,21 @@ steps: []
 conditions:
   Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, slots 0, 1, 2), c2 (slot 3). Clients can reach more than one of them, and may miss what they have written. Nothing is changed until the claims of all but one are removed"
 ---
+title: "a paused store with disks of two clusters confirms the pause, and its budget stays"
+given:
+  spec: { paused: true }
+  configuration: { voters: a b c }
+  budget: { minAvailable: 2, voters: [ 0, 2 ] }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: foreign x, ready: false }
+steps: []
+conditions:
+  Progressing: "False Paused: spec.paused is set: nothing is changed"
+  Degraded: "True TwoClusters: the disks belong to different clusters: c1 (this store's cluster, slots 0, 1, 2), c2 (slot 3). Nothing is changed until the claims of all but one are removed"
+---
 title: "a replica of another cluster that is not ready gets no clients"
 given:
   configuration: { voters: a b c }
