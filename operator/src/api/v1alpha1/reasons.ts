@@ -379,7 +379,7 @@ const degraded = {
     meaning:
       "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service.",
     action:
-      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
+      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the other cluster can have the newer data: follow that section. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
   },
 } satisfies Explanations;
 
