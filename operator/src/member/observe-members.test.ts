@@ -113,6 +113,16 @@ describe("the report of a replica", () => {
   });
 
   it.each([
+    ["the disk has no room to create the snapshot that another member needs: remove other files", "create"],
+    ["is behind the leader, and the disk has no room for the snapshot that it needs", "receive"],
+    ["is behind the leader", undefined],
+  ])("recognizes a disk without room for a snapshot by the problem: %s", async (problem, action) => {
+    const address = await serve({ identity: () => stamped, status: () => ({ header, problems: [problem] }) });
+    const { answer } = await observeReplica(address, asNamed);
+    expect(answer?.kind === "member" ? answer.lacksSnapshotRoom : "no member").toBe(action);
+  });
+
+  it.each([
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],
     [

@@ -64,8 +64,10 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
   const links = disconnectedVoters.length > 0 && { disconnectedVoters };
   const directory = directoryProblemOf(status);
+  const lacksSnapshotRoom = snapshotProblemOf(status);
   const disk = {
     ...(full && { full }),
+    ...(lacksSnapshotRoom && { lacksSnapshotRoom }),
     ...(isDiskStalled(status) && { isDiskStalled: true }),
     ...(hasProblem(status, "commitStalled") && { isCommitStalled: true }),
     ...(directory && { directory }),
@@ -89,6 +91,11 @@ function fullnessOf(status: StatusResponse | undefined): "quota" | "disk" | unde
   if (hasProblem(status, "diskAlmostFull")) return "disk";
   const { storeBytesQuota, storeBytesUsed } = status;
   return storeBytesQuota > 0n && storeBytesUsed >= storeBytesQuota ? "quota" : undefined;
+}
+
+function snapshotProblemOf(status: StatusResponse | undefined): "create" | "receive" | undefined {
+  if (hasProblem(status, "noRoomToCreateSnapshot")) return "create";
+  return hasProblem(status, "noRoomToReceiveSnapshot") ? "receive" : undefined;
 }
 
 /** A stalled disk is reported as a problem, too. */

@@ -4,6 +4,11 @@ import { describeSlots } from "./slots.ts";
 import { orderedSlots, reportedId, type View } from "./view.ts";
 
 const wayOut = "delete keys and compact the history (spec.compaction, `rstore compact REVISION`)";
+const moreRoom = "remove other files from the disk, or raise spec.storage.size";
+const snapshotProblems = [
+  ["create", "the disk has no room to create the snapshot that another member needs"],
+  ["receive", "the disk has no room for the snapshot that its member needs"],
+] as const;
 
 /** Reports members that refuse puts, or would refuse them as leaders. They serve everything else (B11). */
 export function findFullStore(view: View): readonly Finding[] {
@@ -17,7 +22,7 @@ export function findFullStore(view: View): readonly Finding[] {
     const what = isRefused
       ? `puts are refused because the disk is almost full: ${slotsOf(view, disk)}`
       : `the disk is almost full: ${slotsOf(view, disk)}. Puts are served as long as another member leads`;
-    const message = `${what}; ${wayOut}, remove other files from the disk, or raise spec.storage.size`;
+    const message = `${what}; ${wayOut}, ${moreRoom}`;
     findings.push(trouble("DiskFull", message));
   }
   if (quota.length > 0) {
@@ -25,6 +30,18 @@ export function findFullStore(view: View): readonly Finding[] {
     findings.push(trouble("StoreFull", message));
   }
   return findings;
+}
+
+/** Reports disks that keep a member from catching up. They can have room for puts, so no other finding names them. */
+export function findNoRoomForSnapshots(view: View): readonly Finding[] {
+  return snapshotProblems.flatMap(([action, problem]) => {
+    const slots = orderedSlots(view).filter(
+      ({ report }) => report.kind === "member" && report.lacksSnapshotRoom === action,
+    );
+    return slots.length === 0
+      ? []
+      : [trouble("DiskFull", `${problem}: ${slotsOf(view, slots)}; ${moreRoom}`)];
+  });
 }
 
 function fullness({ report }: Slot): "quota" | "disk" | undefined {

@@ -165,6 +165,8 @@ export type Report =
       readonly refused?: boolean;
       /** What is full. As a leader the replica refuses puts. */
       readonly full?: "quota" | "disk";
+      /** The disk has no room for a snapshot that another member needs (`create`), or that this one needs (`receive`). */
+      readonly lacksSnapshotRoom?: "create" | "receive";
       /** The write that is in progress has taken more than 1.5 election timeouts. */
       readonly isDiskStalled?: boolean;
       /** Writes have waited for five election timeouts, and nothing was committed. */

@@ -1,7 +1,7 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { planDeletion } from "./deletion.ts";
-import { findFullStore } from "./full-store.ts";
+import { findFullStore, findNoRoomForSnapshots } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
 import { planLeaderlessRestart } from "./leaderless-restart.ts";
 import {
@@ -67,6 +67,7 @@ export function plan(input: PlanInput): Plan {
     : [
         ...findUnusableDirectories(view),
         ...findFullStore(view),
+        ...findNoRoomForSnapshots(view),
         ...findStalledWrites(view),
         ...findUnreportedNodes(view),
         ...(input.findings ?? []),

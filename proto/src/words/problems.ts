@@ -8,5 +8,7 @@ export const problemPhrases = {
   diskStalled: "has not completed a write",
   directoryLost: "was deleted, unmounted or replaced",
   directoryDenied: "may no longer write to",
+  noRoomToCreateSnapshot: "no room to create the snapshot",
+  noRoomToReceiveSnapshot: "no room for the snapshot that it needs",
   storeLost: "store was lost",
 } as const;

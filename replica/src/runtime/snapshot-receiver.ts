@@ -1,4 +1,5 @@
 import { formatId } from "@rstore/proto/words/ids";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
 import type { InstallSnapshot, SnapshotMetadata } from "../raft/types.ts";
 import { type ReceivedSnapshot, type SnapshotSink, StorageError } from "../storage/types.ts";
@@ -21,8 +22,7 @@ interface SnapshotReceiverParts {
 }
 
 /** Part of the replica's status while {@link SnapshotReceiver.lacksRoom} is true. */
-export const NO_ROOM_FOR_SNAPSHOT =
-  "the disk has no room for the snapshot that it needs: remove other files, or enlarge the disk";
+export const NO_ROOM_FOR_SNAPSHOT = `the disk has ${problemPhrases.noRoomToReceiveSnapshot}: remove other files, or enlarge the disk`;
 
 interface Fetch {
   readonly offer: SnapshotOffer;

@@ -1,4 +1,5 @@
 import { formatId } from "@rstore/proto/words/ids";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Logger } from "../log.ts";
 import type { InstallSnapshot, LogStorage, MemberId } from "../raft/types.ts";
 import {
@@ -25,8 +26,7 @@ interface SnapshotSenderParts extends CatchUpParts {
 }
 
 /** Part of the replica's status while {@link SnapshotSender.lacksRoom} is true. */
-export const NO_ROOM_TO_MAKE_SNAPSHOT =
-  "the disk has no room to create the snapshot that another member needs: remove other files, enlarge the disk, or make a member with more room the leader";
+export const NO_ROOM_TO_MAKE_SNAPSHOT = `the disk has ${problemPhrases.noRoomToCreateSnapshot} that another member needs: remove other files, enlarge the disk, or make a member with more room the leader`;
 
 interface Offer {
   readonly sinceMs: number;

@@ -287,8 +287,9 @@ const degraded = {
   },
   DiskFull: {
     meaning:
-      "The disk of a member is almost full. Puts are refused while this member leads, so it hands over to one with room, unless the disks of a majority are almost full.",
-    action: "Delete keys and compact, remove other files from the disk, or raise `spec.storage.size`.",
+      "The disk of a member is almost full. Puts are refused while this member leads, so it hands over to one with room, unless the disks of a majority are almost full. Or a disk has no room for a snapshot, which is as large as the store. Puts are served then, but a new or lagging member can't catch up.",
+    action:
+      "Delete keys and compact, remove other files from the disk, or raise `spec.storage.size`. If only the leader lacks room for a snapshot, `rstore move-leader` helps, too.",
   },
   DiskStalled: {
     meaning:

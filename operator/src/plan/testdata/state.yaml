@@ -62,6 +62,22 @@ steps: []
 conditions:
   Degraded: "True StoreFull: puts are refused because the store has reached its quota: slots 0, 1; raise spec.limits.storeQuota, or spec.storage.size if the quota is the default (a part of it); or delete keys and compact the history (spec.compaction, `rstore compact REVISION`)"
 ---
+title: "a leader without room to create a snapshot is reported"
+given:
+  configuration: { voters: a b c }
+  slots: [ { says: no-room-to-create a }, { says: member b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True DiskFull: the disk has no room to create the snapshot that another member needs: slot 0; remove other files from the disk, or raise spec.storage.size"
+---
+title: "a member without room to receive a snapshot is reported"
+given:
+  configuration: { voters: a b c }
+  slots: [ { says: member a }, { says: no-room-to-receive b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True DiskFull: the disk has no room for the snapshot that its member needs: slot 1; remove other files from the disk, or raise spec.storage.size"
+---
 title: "a full disk of a paused store is reported"
 given:
   spec: { replicas: 3, paused: true }

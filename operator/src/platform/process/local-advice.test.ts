@@ -63,5 +63,7 @@ test("the advice for a lost first member names its directory", () => {
 
 test("the advice for a full disk does not name the size of a volume", () => {
   const advice = adviceFor(["no-room a"], { configuration: { voters: "a", leader: "a" } });
-  expect(advice).toContain("`rstore compact REVISION`), or remove other files from the disk");
+  expect(advice).toContain(
+    "`rstore compact REVISION`), remove other files from the disk, or enlarge the disk",
+  );
 });

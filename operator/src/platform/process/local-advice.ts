@@ -36,7 +36,7 @@ const replacements: Partial<Record<Reason, Replacement>> = {
     advice: ({ folder }) =>
       `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
   },
-  DiskFull: { pattern: /remove other files.*/, advice: () => "or remove other files from the disk" },
+  DiskFull: { pattern: /raise spec\.storage\.size$/, advice: () => "enlarge the disk" },
 };
 
 /** The plan advises steps on claims, pods and resources. Replaces them with the steps for one machine. */
