@@ -89,7 +89,7 @@ describe.each<[string, () => Promise<string>]>([
     );
     writeFileSync(file, bytes.subarray(0, -100));
     expect((await rstore(undefined, again)).stderr).toMatch(
-      /it is cut off, or a copy of a running etcd's file.* A file that is cut off can't be restored/,
+      /it is cut off, or a copy of a running etcd's file.*only in member\/wal.* A file that is cut off can't be restored/,
     );
   });
 });

@@ -1,7 +1,7 @@
-import { createReadStream, existsSync, truncateSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, mkdirSync, truncateSync, writeFileSync } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { emptyTarget } from "../../testing/empty-target.ts";
@@ -212,4 +212,35 @@ test("a restore whose backup is deleted meanwhile advises to run it again, since
   await expect(readPlan(target, plan, undefined).next()).rejects.toThrow(
     /deleted .*: run the restore again$/,
   );
+});
+
+test.each([
+  [
+    "member/snap/db",
+    "",
+    "the files of an etcd. Save a snapshot of the running etcd with `etcdctl snapshot save",
+  ],
+  ["member/snap/db", "member", "the files of an etcd"],
+  ["member/snap/db", "member/snap", "the files of an etcd"],
+  ["monday.db", "", "monday.db looks like a snapshot of etcd. Give the path of the snapshot"],
+])(
+  "a restore says what to do with a folder that has %s of an etcd (given: '%s')",
+  async (file, given, advice) => {
+    const { folder } = emptyTarget();
+    const header = Buffer.alloc(24);
+    header.writeUInt32LE(0xed0cdaed, 16);
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), header);
+    const [place, dataDir] = [join(folder, given), join(folder, "new")];
+    const run = await runCli(["restore", place, "--data-dir", dataDir]);
+    expect(run.code).toBe(1);
+    expect(run.stderr).toContain(`${place} has no backup, but ${advice}`);
+    expect(existsSync(dataDir)).toBe(false);
+  },
+);
+
+test("a restore does not take another file named db for one of etcd", async () => {
+  const { folder } = emptyTarget();
+  writeFileSync(join(folder, "db"), "SQLite format 3");
+  expect((await runCli(["restore", folder])).stderr).toContain(`${folder} has no backup\n`);
 });

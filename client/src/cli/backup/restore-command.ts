@@ -148,6 +148,10 @@ export async function openBackups(
   const key = readEncryptionKey(io, encryptionKeyFile);
   const target = await openTarget(io, place);
   const all = await listEntries(context, target);
+  if (all.length === 0 && !place.startsWith("s3://")) {
+    const { refuseEtcdFolder } = await import("./etcd/refuse-etcd-folder.ts");
+    await refuseEtcdFolder(target.name);
+  }
   const entries = withoutSome(all, flags.without ?? [], target.name);
   const clusters = clustersIn(entries);
   if (clusters.length > 1 && clusterId === undefined) {

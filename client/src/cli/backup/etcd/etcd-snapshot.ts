@@ -74,7 +74,7 @@ export async function openEtcdSnapshot(path: string): Promise<EtcdSnapshot | und
   };
 }
 
-async function isDatabase(path: string): Promise<boolean> {
+export async function isDatabase(path: string): Promise<boolean> {
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(24), 0, 24, 0);
   await file.close();
@@ -84,7 +84,7 @@ async function isDatabase(path: string): Promise<boolean> {
 async function verifyHash(path: string): Promise<void> {
   const { size } = await stat(path);
   if (size % SECTOR_BYTES !== HASH_BYTES) {
-    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of a whole copy of member/snap/db. A file that is cut off can't be restored`;
+    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of a whole copy of member/snap/db, without the writes that are only in member/wal. If you still have that folder, start etcd on a copy of the data directory instead, with \`--force-new-cluster\` if it had several members. A file that is cut off can't be restored`;
     throw new BackupError(message);
   }
   const hash = createHash("sha256");
