@@ -67,10 +67,11 @@ export function plan(input: PlanInput): Plan {
     : [
         ...findUnusableDirectories(view),
         ...findFullStore(view),
-        ...findNoRoomForSnapshots(view),
         ...findStalledWrites(view),
         ...findUnreportedNodes(view),
         ...(input.findings ?? []),
+        // Last, because the first trouble is the reason of `Degraded`, and this one alone keeps no client waiting.
+        ...findNoRoomForSnapshots(view),
       ];
   const findings = [...(outcome.findings ?? []), ...standing];
   const steps = possibleSteps(input, [

@@ -57,3 +57,11 @@ given:
 steps: []
 conditions:
   Degraded: "True DiskStalled: writes are slow or time out, because they wait for the disk of slots 1, 2: look at the disks, and at `rstore status`"
+---
+title: "writes that wait outrank a disk without room for a snapshot"
+given:
+  configuration: { voters: a b c, leader: b }
+  slots: [ { says: no-room-to-receive a }, { says: stalled b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True DiskStalled: writes are slow or time out, because they wait for the disk of slot 1: look at the disks, and at `rstore status`; the disk has no room for the snapshot that its member needs: slot 0; remove other files from the disk, or raise spec.storage.size"
