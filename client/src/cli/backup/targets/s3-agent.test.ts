@@ -115,6 +115,34 @@ async function errorThrough(port: number, connectMaxMs: number, scheme = "http")
   return error.message;
 }
 
+it("retries a request if a proxy with an unchecked certificate is overloaded", async () => {
+  const { list } = await startBehindProxy();
+  const authority = await createTestAuthority();
+  vi.stubEnv("NODE_TLS_REJECT_UNAUTHORIZED", "0");
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    authority.close();
+  });
+  let tunnels = 0;
+  const proxy = createTlsServer(await authority.issue("proxy")).on("connect", (_, socket) => {
+    socket.end(`HTTP/1.1 ${++tunnels === 1 ? "503 Service Unavailable" : "403 Forbidden"}\r\n\r\n`);
+  });
+  await expect(list({ HTTPS_PROXY: `https://127.0.0.1:${await listen(proxy)}` })).rejects.toThrow("403");
+  expect(tunnels).toBe(2);
+});
+
+it("names a proxy whose certificate is for other hosts", async () => {
+  const authority = await createTestAuthority();
+  const trusted = getCACertificates();
+  setDefaultCACertificates([authority.cert]);
+  onTestFinished(() => {
+    setDefaultCACertificates(trusted);
+    authority.close();
+  });
+  const port = await listen(createTlsServer(await authority.issue("proxy", { hosts: ["other.example"] })));
+  expect(await errorThrough(port, 10_000, "https")).toMatch(/^the proxy in HTTPS_PROXY .* for other hosts/);
+});
+
 it("closes the connection to a proxy with TLS that never answers", async () => {
   const authority = await createTestAuthority();
   const trusted = getCACertificates();

@@ -93,7 +93,8 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
 
 /** The error for the SDK when a tunnel does not open. `socket` is the connection to the proxy. */
 function tunnelError(error: TunnelError, socket: Duplex): Error {
-  if (socket instanceof TLSSocket && socket.authorizationError) {
+  // With NODE_TLS_REJECT_UNAUTHORIZED=0 the socket has such an error, too, but the tunnel fails for another reason.
+  if (socket instanceof TLSSocket && String(socket.authorizationError) === error.code) {
     const advice = "name its authority's file in NODE_EXTRA_CA_CERTS";
     const reason = isWithoutIssuer(error.code ?? "")
       ? `its certificate is not from a trusted authority: ${advice}`
