@@ -460,6 +460,8 @@ describe("an import", () => {
     ["a compressed snapshot", gzipSync(snapshotStart), "is a snapshot of etcd, not an export"],
     ["a backup", Buffer.from("RSTOREBK\0\0\0\x01"), "is a backup, not an export: `rstore restore"],
     ["a tar archive", Buffer.from(`${"keys".padEnd(257, "\0")}ustar`), "is a tar archive: unpack it first"],
+    ["a zip archive", Buffer.from("504b030414000000", "hex"), "is a compressed file: unpack it first"],
+    ["a file of zstd", Buffer.from("28b52ffd2000", "hex"), "is a compressed file: unpack it first"],
   ])("says what to do with %s", async (_, bytes, advice) => {
     const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
     stdin.end(bytes);

@@ -1,7 +1,7 @@
 import { type FileHandle, open } from "node:fs/promises";
+import { BBOLT_MAGIC } from "../../file-format.ts";
 import { BackupError } from "../backup-error.ts";
 
-const MAGIC = 0xed0cdaed;
 const VERSION = 2;
 const META_BYTES = 64;
 const PAGE_HEAD_BYTES = 16;
@@ -125,7 +125,7 @@ interface Meta {
 /** Undefined if the page is damaged or is no meta page. */
 async function readMeta(file: FileHandle, at: number): Promise<Meta | undefined> {
   const { buffer: meta } = await file.read(Buffer.alloc(META_BYTES), 0, META_BYTES, at + PAGE_HEAD_BYTES);
-  if (meta.readUInt32LE(0) !== MAGIC || meta.readUInt32LE(4) !== VERSION) return undefined;
+  if (meta.readUInt32LE(0) !== BBOLT_MAGIC || meta.readUInt32LE(4) !== VERSION) return undefined;
   if (meta.readBigUInt64LE(56) !== fnv1a(meta.subarray(0, 56))) return undefined;
   return {
     pageBytes: meta.readUInt32LE(8),

@@ -7,6 +7,7 @@ import { FieldReader } from "@rstore/proto/backup/numbers";
 import { type BackupLease, encodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
 import { KeyValueSchema } from "@rstore/proto/etcd/kv";
 import { AlarmMemberSchema, AlarmType } from "@rstore/proto/etcd/rpc";
+import { fileFormatOf } from "../../file-format.ts";
 import { BackupError } from "../backup-error.ts";
 import type { RestorePart } from "../restore-backup.ts";
 import { BboltFile } from "./bbolt-file.ts";
@@ -78,7 +79,7 @@ export async function isDatabase(path: string): Promise<boolean> {
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(24), 0, 24, 0);
   await file.close();
-  return buffer.readUInt32LE(16) === 0xed0cdaed;
+  return fileFormatOf(buffer) === "etcd-snapshot";
 }
 
 async function verifyHash(path: string): Promise<void> {

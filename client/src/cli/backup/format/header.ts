@@ -1,12 +1,13 @@
 import { randomBytes } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { BACKUP_MAGIC, FORMAT_MAX_BYTES, fileFormatOf, unpackAdvice } from "../../file-format.ts";
 import { BackupError } from "../backup-error.ts";
 import type { ByteSource } from "./byte-source.ts";
 
 /** The format of the file. Readers know all versions up to this one. */
 export const FORMAT_VERSION = 1;
 
-const MAGIC = Buffer.from("RSTOREBK");
+const MAGIC = Buffer.from(BACKUP_MAGIC);
 const FIXED_BYTES = MAGIC.length + 8;
 const HEADER_MAX_BYTES = 64 * 1024;
 
@@ -54,17 +55,10 @@ export function encodeHeader(header: BackupHeader): Buffer {
   return bytes;
 }
 
-/** The first bytes of gzip, zip, zstd, xz, bzip2 and lz4, in which other tools keep the snapshots of etcd. */
-const PACKED = /^(1f8b|504b0304|28b52ffd|fd377a58|425a68|04224d18)/;
-/** A tar archive begins with the name of its first file. Its magic number comes later. */
-const TAR_MAGIC = { text: "ustar", offset: 257 };
-
+/** Other tools keep the snapshots of etcd in archives and compressed files. */
 async function adviceToUnpack(start: Buffer, source: ByteSource): Promise<string> {
-  const rest = await source.take(TAR_MAGIC.offset + TAR_MAGIC.text.length - start.length);
-  const bytes = Buffer.concat([start, rest]);
-  if (bytes.toString("latin1", TAR_MAGIC.offset) === TAR_MAGIC.text)
-    return ". It is a tar archive: unpack it first";
-  return PACKED.test(bytes.toString("hex")) ? ". It is a compressed file: unpack it first" : "";
+  const format = fileFormatOf(Buffer.concat([start, await source.take(FORMAT_MAX_BYTES - start.length)]));
+  return format === "tar" || format === "compressed" ? `. It ${unpackAdvice[format]}` : "";
 }
 
 export async function readHeader(
