@@ -129,6 +129,13 @@ describe("a learner that would be the second voter", () => {
     expect(await ask(2, 10_000)).toBe("voter");
   });
 
+  test("does not wait for a replica that has the address of a running member", async () => {
+    const ask = leaderWith(undefined);
+    // Member 11 has the address of member 1.
+    await expect(ask(11, 0)).rejects.toThrow("--peer-advertise");
+    expect(await ask(2, 0)).toBe("voter");
+  });
+
   test("does not wait for a replica that has no invitation", async () => {
     const ask = leaderWith({ isEmpty: true, digest: new Uint8Array(32) });
     await expect(ask(3, 0)).rejects.toThrow("admits only invited replicas");

@@ -74,7 +74,14 @@ export class Admissions {
     const left = isNew && token ? withoutInvitation(invitations, token, time.wallMs) : invitations;
     const company = this.#companyOf(newcomer.id, listing, time.nowMs);
     if (listing.joint || !listing.committed) return { kind: undefined, leaderPeerUrl: "" };
-    const target = planAdmission(listing, memberId, newcomer, company);
+    let target: TargetMember[] | undefined;
+    try {
+      target = planAdmission(listing, memberId, newcomer, company);
+    } catch (error) {
+      // No learner waits for a replica that is refused for its address, either.
+      this.#asked.delete(newcomer.id);
+      throw error;
+    }
     if (target !== undefined) await this.#api.changeMembership(configurationIndex, target, options, left);
     const isVoter = (target ?? members).some(({ id, kind }) => id === newcomer.id && kind === "voter");
     return { kind: isVoter ? "voter" : "learner", leaderPeerUrl: "" };
