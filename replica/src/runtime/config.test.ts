@@ -201,6 +201,7 @@ describe("invalid settings are refused with the setting and the limit", () => {
       { etcdListen: "10.0.0.1:2379,127.0.0.1:2379" },
       /--etcd-listen: give one .* 0.0.0.0:2379 stands for all/,
     ],
+    [{ etcdListen: "2379" }, /--etcd-listen: give host:port, such as 127.0.0.1:2379/],
     [{ join: "https://a:4101" }, /--join: give http URLs, also with TLS/],
     [{ clientAdvertise: "a:4001" }, /--client-advertise: give an http or https URL/],
     [{ traceEndpoint: "collector:4318" }, /--trace-endpoint: give an http or https URL/],

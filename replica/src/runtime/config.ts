@@ -167,7 +167,7 @@ export const configSchema = z.object({
     .describe("how often a watch stream reports the revision up to which it has sent all changes"),
   etcdApi: flag.default(true).describe("the client port also serves the etcd v3 API, with the same data"),
   etcdListen: z
-    .union([z.literal(""), address(2379)], { error: addressError(2379) })
+    .union([z.literal(""), address(2379)], { error: addressError(2379, "127.0.0.1") })
     .default("")
     .describe(
       "a further address where clients are served, for programs that expect an etcd at its port, such as 127.0.0.1:2379; none by default",

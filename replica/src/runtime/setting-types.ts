@@ -43,11 +43,11 @@ export const milliseconds = z.preprocess(
 const isList = (value: unknown) => typeof value === "string" && value.includes(",");
 /** The message for an invalid address. */
 export const addressError =
-  (examplePort: number) =>
+  (examplePort: number, exampleHost = "0.0.0.0") =>
   ({ input }: { readonly input?: unknown }) =>
     isList(input)
       ? `give one host:port, not a list; 0.0.0.0:${examplePort} stands for all IPv4 addresses of the host`
-      : `give host:port, such as 0.0.0.0:${examplePort}`;
+      : `give host:port, such as ${exampleHost}:${examplePort}`;
 export const address = (examplePort: number) =>
   z
     .string()
