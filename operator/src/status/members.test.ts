@@ -73,6 +73,30 @@ describe("members that the leader reports", () => {
   });
 });
 
+describe("members of another cluster, when only that cluster answers", () => {
+  const foreign: Scenario = {
+    configuration: { voters: "x" },
+    slots: [{ says: "foreign x" }, { says: "silent 5" }, { says: "silent 5" }],
+  };
+
+  it("do not replace the recorded members, whose slots are started after a stop", () => {
+    const { members = [] } = statusOf(foreign);
+    expect(members.map(({ id, health }) => [id, health])).toEqual([
+      ["a", "Lost"],
+      ["b", "Unreachable"],
+      ["c", "Unreachable"],
+    ]);
+    const { steps } = plan(inputFromScenario({ status: { members }, slots: [] }));
+    expect(steps.flatMap((step) => (step.kind === "startSlot" ? [step.slot] : []))).toEqual([0, 1, 2]);
+  });
+
+  it("are recorded during a recovery, which founds that cluster", () => {
+    const recovery = { plan: "p", slot: 0, clusterId: "c1", disks: [], startedTime: timeOf(100) };
+    const { members } = statusOf({ ...foreign, status: { members: known, recovery } });
+    expect(members?.map(({ id }) => id)).toEqual(["x"]);
+  });
+});
+
 describe("the time since when a member is unreachable", () => {
   const before = (lastObserved: number): NonNullable<Scenario["status"]> => ({
     members: [known[0]!, known[1]!, { ...known[2]!, health: "Unreachable" }],

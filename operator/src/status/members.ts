@@ -1,13 +1,15 @@
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberHealth, MemberRole, MemberStatus } from "../api/v1alpha1/types.ts";
 import type { ConfiguredMember, Slot } from "../plan/observation.ts";
-import { reportedId, type View, wasKeptUp } from "../plan/view.ts";
+import { isConfigured, reportedId, type View, wasKeptUp } from "../plan/view.ts";
 
-/** Without a known configuration: the recorded members, with what their slots show. */
+/** Without a configuration of this store's cluster: the recorded members, with what their slots show. */
 export function memberStatuses(view: View): readonly MemberStatus[] {
   const { configuration, input } = view;
   const before = input.status.members ?? [];
-  if (configuration === undefined) return before.map((member) => unconfirmed(view, member));
+  if (configuration === undefined || isConfigurationForeign(view)) {
+    return before.map((member) => unconfirmed(view, member));
+  }
   return configuration.members.map((member) => {
     const slot = view.slotOf(member.id);
     return keepSince(view, before, {
@@ -19,6 +21,20 @@ export function memberStatuses(view: View): readonly MemberStatus[] {
       health: healthOf(view, member),
     });
   });
+}
+
+/**
+ * Whether another cluster gave the configuration. Its members must not be recorded: without a leader, the recorded
+ * members decide which slots are started and whether the majority is lost. During a recovery the status still names
+ * the old cluster.
+ */
+function isConfigurationForeign(view: View): boolean {
+  const { clusterId, recovery } = view.input.status;
+  if (clusterId === undefined || recovery?.startedTime !== undefined) return false;
+  return view.input.slots.some(
+    ({ report }) =>
+      report.kind === "member" && report.clusterId !== clusterId && isConfigured(view, report.memberId),
+  );
 }
 
 /** Without a majority's answer it is not known who leads. */
