@@ -12,6 +12,7 @@ import { isDue, maybeSetTemplate } from "./rolling-change.ts";
 import { describeSlots, restoreFailureNote, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
+  clusterIdsOf,
   hasLostDirectory,
   hasLostStore,
   isDataGoing,
@@ -88,6 +89,8 @@ function lostVotersOf(view: View, lost: readonly Slot[]): readonly MemberId[] | 
 export function proposeRecovery(view: View): RecoveryStatus | undefined {
   const { clusterId } = view.input.status;
   if (view.configuration !== undefined || clusterId === undefined) return undefined;
+  // The longest log could be that of another cluster.
+  if (clusterIdsOf(view.input).length > 1) return undefined;
   return proposeFrom(view, remainsOf(view), clusterId);
 }
 

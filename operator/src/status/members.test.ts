@@ -90,6 +90,11 @@ describe("members of another cluster, when only that cluster answers", () => {
     expect(steps.flatMap((step) => (step.kind === "startSlot" ? [step.slot] : []))).toEqual([0, 1, 2]);
   });
 
+  it("do not count as the number of replicas that was reached", () => {
+    const scenario = { spec: { replicas: 1 }, status: { members: known, settledReplicas: 3 } };
+    expect(statusOf({ ...foreign, ...scenario }).settledReplicas).toBe(3);
+  });
+
   it("are recorded during a recovery, which founds that cluster", () => {
     const recovery = { plan: "p", slot: 0, clusterId: "c1", disks: [], startedTime: timeOf(100) };
     const { members } = statusOf({ ...foreign, status: { members: known, recovery } });

@@ -28,7 +28,7 @@ export function memberStatuses(view: View): readonly MemberStatus[] {
  * members decide which slots are started and whether the majority is lost. During a recovery the status still names
  * the old cluster.
  */
-function isConfigurationForeign(view: View): boolean {
+export function isConfigurationForeign(view: View): boolean {
   const { clusterId, recovery } = view.input.status;
   if (clusterId === undefined || recovery?.startedTime !== undefined) return false;
   return view.input.slots.some(

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { inputFromScenario } from "../../testing/scenario.ts";
+import { inputFromScenario, timeOf } from "../../testing/scenario.ts";
 import { plan } from "../plan/plan.ts";
 import { statusFrom } from "./status.ts";
 
@@ -11,4 +11,18 @@ it("an edit that needs no step raises the observed generations, and keeps the ti
     observedGeneration: 2,
     conditions: status.conditions!.map((condition) => ({ ...condition, observedGeneration: 2 })),
   });
+});
+
+it("proposes no recovery while a disk of another cluster could be chosen", () => {
+  const member = { role: "Follower", caughtUp: true, health: "Healthy", since: timeOf(100) } as const;
+  const input = inputFromScenario({
+    spec: { replicas: 3, recover: {} },
+    status: { members: ["a", "b", "c"].map((id, slot) => ({ ...member, id, slot, name: `store-${slot}` })) },
+    slots: [{ says: "leaderless a 300 2@90" }, { says: "leaderless x 300 7@500" }, { says: "blank c2" }],
+  });
+  const slots = input.slots.map((slot) =>
+    slot.index === 1 ? { ...slot, report: { ...slot.report, clusterId: "c2" } } : slot,
+  );
+  const mixed = { ...input, slots };
+  expect(statusFrom(mixed, plan(mixed), input.status).recovery).toBeUndefined();
 });

@@ -6,7 +6,7 @@ import { proposeRecovery } from "../plan/recovery.ts";
 import { isDue } from "../plan/rolling-change.ts";
 import { type View, viewFromInput } from "../plan/view.ts";
 import { conditionsFrom } from "./conditions.ts";
-import { memberStatuses } from "./members.ts";
+import { isConfigurationForeign, memberStatuses } from "./members.ts";
 
 const OBSERVED_EVERY_SECONDS = 60;
 
@@ -67,6 +67,7 @@ function rollingSinceOf(
 /** spec.replicas, if each of these slots has a voter and there are no other members. */
 function settledReplicasOf(view: View): number | undefined {
   const { replicas } = view.input.spec;
+  if (isConfigurationForeign(view)) return undefined;
   if (!view.settled || view.voters.length !== replicas || view.learners.length > 0) return undefined;
   const isFull = Array.from({ length: replicas }, (_, slot) => slot).every(
     (slot) => view.voterAt(slot) !== undefined,
