@@ -6,7 +6,7 @@ import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { beginRestore, planRestore } from "./restore.ts";
 import { describeSlots, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { counted, orderedSlots, type View } from "./view.ts";
+import { counted, orderedSlots, reportedId, type View } from "./view.ts";
 
 /**
  * For a store without a recorded cluster id: bootstraps a cluster once, or adopts the cluster that the disks belong
@@ -103,23 +103,25 @@ function bootstrapFirst(view: View): Outcome {
 /** Once status names the first member, no other member may be bootstrapped. */
 function confirmBootstrap(view: View, bootstrap: BootstrapStatus): Outcome {
   const steps = startSlots(view, slotsToAsk(view), "a cluster is being bootstrapped");
-  const slot = orderedSlots(view).find((candidate) => carries(candidate, bootstrap.memberId));
-  if (slot === undefined) return bootstrapMemberMissing(view, bootstrap, steps);
-  if (slot.report.kind === "blank") {
-    const reason = `bootstrap cluster ${bootstrap.clusterId} in slot ${slot.index}`;
-    const step: Step = { kind: "bootstrap", slot: slot.index, ...bootstrap, reason };
-    return { steps: [...steps, step], findings: [progress("Bootstrapping", reason)] };
+  const { clusterId, memberId } = bootstrap;
+  // Any member confirms. After a restore of the control plane, the first one may have been replaced long ago.
+  const witness = orderedSlots(view).find(
+    ({ report }) => report.kind === "member" && report.clusterId === clusterId,
+  );
+  if (witness !== undefined) {
+    const reason = `member ${reportedId(witness)} confirmed cluster ${clusterId}`;
+    return {
+      steps: [...steps, { kind: "recordClusterId", clusterId, reason }],
+      findings: [progress("Bootstrapping", reason)],
+    };
   }
-  const { clusterId } = bootstrap;
-  const reason = `member ${bootstrap.memberId} confirmed cluster ${clusterId}`;
-  return {
-    steps: [...steps, { kind: "recordClusterId", clusterId, reason }],
-    findings: [progress("Bootstrapping", reason)],
-  };
-}
-
-function carries({ report }: Slot, memberId: string): boolean {
-  return (report.kind === "blank" || report.kind === "member") && report.memberId === memberId;
+  const slot = orderedSlots(view).find(
+    ({ report }) => report.kind === "blank" && report.memberId === memberId,
+  );
+  if (slot === undefined) return bootstrapMemberMissing(view, bootstrap, steps);
+  const reason = `bootstrap cluster ${clusterId} in slot ${slot.index}`;
+  const step: Step = { kind: "bootstrap", slot: slot.index, ...bootstrap, reason };
+  return { steps: [...steps, step], findings: [progress("Bootstrapping", reason)] };
 }
 
 /** The first member may hold data, so a second one is never bootstrapped (B3). */
@@ -172,6 +174,11 @@ function explainNoLeader(view: View): readonly Finding[] {
   const members = asked.filter((index) => reportOf(index)?.kind === "member");
   const isOver = members.every((index) => isLeaderless(view, view.slot(index)!, LEADERLESS_GRACE_SECONDS));
   if (!isOver) return [];
+  const damaged = asked.filter((index) => reportOf(index)?.kind === "damaged");
+  if (members.length === 0 && damaged.length > 0) {
+    const message = `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)`;
+    return [trouble("NoQuorum", message)];
+  }
   const others = asked.filter((index) => !members.includes(index));
   const save =
     members.length === 0

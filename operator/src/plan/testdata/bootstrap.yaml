@@ -411,3 +411,38 @@ conditions:
   Available: "False NodeUnreachable: the cluster on the disks is not adopted yet: the nodes of slots 1, 2 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True NodeUnreachable: the nodes of slots 1, 2 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "the status is older than the disks, and the first member was replaced: its cluster is recorded"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: member a2 }, { says: member b }, { says: member c } ]
+steps:
+  - "recordClusterId c1 # member a2 confirmed cluster c1"
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet"
+  Progressing: "True Bootstrapping: member a2 confirmed cluster c1"
+  Degraded: "False NotFounded: there are no members yet"
+---
+title: "the first member is blank again, and others are in its cluster: nothing is bootstrapped"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: blank a }, { says: member b }, { says: member c } ]
+steps:
+  - "recordClusterId c1 # member b confirmed cluster c1"
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet"
+  Progressing: "True Bootstrapping: member b confirmed cluster c1"
+  Degraded: "False NotFounded: there are no members yet"
+---
+title: "kept claims: a damaged disk may have the only keys, so nobody is advised to delete it"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null }
+  slots: [ { says: damaged, replica: CrashLoop }, { says: removed b@9 }, { says: removed c@9 } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "True NoQuorum: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
