@@ -38,7 +38,7 @@ export interface Scenario {
   readonly drift?: readonly string[];
 }
 
-/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `stalled a`, `no-commit a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
+/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `no-inodes a`, `stalled a`, `no-commit a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
 export interface SlotScenario {
   readonly says?: string;
   /** The voters to which the member has no connection. */
@@ -284,6 +284,8 @@ function reportFrom(text: string, nowSeconds: number): Report {
       return { ...member, lacksSnapshotRoom: "create" };
     case "no-room-to-receive":
       return { ...member, lacksSnapshotRoom: "receive" };
+    case "no-inodes":
+      return { ...member, isOutOfInodes: true };
     case "no-commit":
       return { ...member, isCommitStalled: true };
     case "stalled":

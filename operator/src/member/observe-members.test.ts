@@ -122,6 +122,12 @@ describe("the report of a replica", () => {
     expect(answer?.kind === "member" ? answer.lacksSnapshotRoom : "no member").toBe(action);
   });
 
+  it("recognizes a disk without free inodes", async () => {
+    const problems = ["the disk has no free inodes (df -i)"];
+    const address = await serve({ identity: () => stamped, status: () => ({ header, problems }) });
+    expect((await observeReplica(address, asNamed)).answer).toMatchObject({ isOutOfInodes: true });
+  });
+
   it.each([
     ["that knows a leader", { header }, { leaderless: false, refused: false }],
     ["that knows none", { header: { leaderId: 0n } }, { leaderless: true, refused: false }],

@@ -68,6 +68,7 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const disk = {
     ...(full && { full }),
     ...(lacksSnapshotRoom && { lacksSnapshotRoom }),
+    ...(hasProblem(status, "noInodes") && { isOutOfInodes: true }),
     ...(isDiskStalled(status) && { isDiskStalled: true }),
     ...(hasProblem(status, "commitStalled") && { isCommitStalled: true }),
     ...(directory && { directory }),

@@ -44,6 +44,14 @@ export function findNoRoomForSnapshots(view: View): readonly Finding[] {
   });
 }
 
+/** Reports disks on which no file can be created. Their members serve until the log needs one. */
+export function findNoInodes(view: View): readonly Finding[] {
+  const slots = orderedSlots(view).filter(({ report }) => report.kind === "member" && report.isOutOfInodes);
+  if (slots.length === 0) return [];
+  const problem = "the disk has no free inodes (df -i), so the replica ends when its log needs a new file";
+  return [trouble("DiskFull", `${problem}: ${slotsOf(view, slots)}; ${moreRoom}`)];
+}
+
 function fullness({ report }: Slot): "quota" | "disk" | undefined {
   return report.kind === "member" ? report.full : undefined;
 }

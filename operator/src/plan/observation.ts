@@ -167,6 +167,8 @@ export type Report =
       readonly full?: "quota" | "disk";
       /** The disk has no room for a snapshot that another member needs (`create`), or that this one needs (`receive`). */
       readonly lacksSnapshotRoom?: "create" | "receive";
+      /** No file can be created. The replica ends when its log needs one. */
+      readonly isOutOfInodes?: boolean;
       /** The write that is in progress has taken more than 1.5 election timeouts. */
       readonly isDiskStalled?: boolean;
       /** Writes have waited for five election timeouts, and nothing was committed. */

@@ -1,7 +1,7 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { planDeletion } from "./deletion.ts";
-import { findFullStore, findNoRoomForSnapshots } from "./full-store.ts";
+import { findFullStore, findNoInodes, findNoRoomForSnapshots } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
 import { planLeaderlessRestart } from "./leaderless-restart.ts";
 import {
@@ -70,7 +70,8 @@ export function plan(input: PlanInput): Plan {
         ...findStalledWrites(view),
         ...findUnreportedNodes(view),
         ...(input.findings ?? []),
-        // Last, because the first trouble is the reason of `Degraded`, and this one alone keeps no client waiting.
+        // Last, because the first trouble is the reason of `Degraded`, and these alone keep no client waiting.
+        ...findNoInodes(view),
         ...findNoRoomForSnapshots(view),
       ];
   const findings = [...(outcome.findings ?? []), ...standing];

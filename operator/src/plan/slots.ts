@@ -51,7 +51,11 @@ export function planKnownProcesses(view: View): Outcome {
     ...(view.input.status.members ?? []).flatMap(({ slot }) => slot ?? []),
     ...memberSlots(view),
   ];
-  return { steps: startSlots(view, Math.max(-1, ...known) + 1, "the slot had a member") };
+  if (known.length > 0) return { steps: startSlots(view, Math.max(...known) + 1, "the slot had a member") };
+  // The store was stopped before a leader had reported the members.
+  const disks = view.input.slots.filter(({ claim }) => claim !== undefined && claim.isUnbound !== true);
+  const count = Math.max(-1, ...disks.map(({ index }) => index)) + 1;
+  return { steps: startSlots(view, count, "the disk in this slot may belong to a member") };
 }
 
 /** Names the slots, each with the reason why its process does not run. */

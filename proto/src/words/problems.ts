@@ -8,6 +8,7 @@ export const problemPhrases = {
   diskStalled: "has not completed a write",
   directoryLost: "was deleted, unmounted or replaced",
   directoryDenied: "may no longer write to",
+  noInodes: "has no free inodes",
   noRoomToCreateSnapshot: "no room to create the snapshot",
   noRoomToReceiveSnapshot: "no room for the snapshot that it needs",
   storeLost: "store was lost",

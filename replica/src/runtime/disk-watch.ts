@@ -4,8 +4,7 @@ import type { DiskFiller, DiskReport, DiskSpace } from "../storage/disk-space.ts
 import { withSetAside } from "../storage/set-aside.ts";
 import { ReplicaError } from "./replica-api.ts";
 
-const NO_INODES =
-  "the disk has no free inodes (df -i), so the replica ends when its log needs a new file: remove other files";
+const NO_INODES = `the disk ${problemPhrases.noInodes} (df -i), so the replica ends when its log needs a new file: remove other files`;
 
 const ALMOST_FULL: Record<DiskFiller, string> = {
   keys: `the ${problemPhrases.diskAlmostFull}: delete keys and compact, or enlarge the disk`,

@@ -604,3 +604,23 @@ conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "True ChangeMembership: as latched"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "a store that was stopped before any member was recorded starts on its disks"
+given:
+  spec: { replicas: 3 }
+  slots: [ { replica: none }, { replica: none }, { replica: none, claim: unbound } ]
+steps:
+  - "startSlot 0 # the disk in this slot may belong to a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "a disk without free inodes is reported"
+given:
+  configuration: { voters: a b c }
+  slots: [ { says: member a }, { says: no-inodes b }, { says: member c } ]
+steps: []
+conditions:
+  Degraded: "True DiskFull: the disk has no free inodes (df -i), so the replica ends when its log needs a new file: slot 1; remove other files from the disk, or raise spec.storage.size"
