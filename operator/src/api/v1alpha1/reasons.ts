@@ -287,7 +287,7 @@ const degraded = {
   },
   DiskFull: {
     meaning:
-      "The disk of a member is almost full. Puts are refused while this member leads, so it hands over to one with room, unless the disks of a majority are almost full. Or a disk has no room for a snapshot, which is as large as the store. Puts are served then, but a new or lagging member can't catch up.",
+      "The disk of a member is almost full. Puts are refused while this member leads, so it hands over to one with room, unless the disks of a majority are almost full. Or a disk has no room for a snapshot, which is as large as the store. Puts are served then, but a new or lagging member can't catch up. Or a disk has no free inodes, and its replica ends when the log needs a new file.",
     action:
       "Delete keys and compact, remove other files from the disk, or raise `spec.storage.size`. If only the leader lacks room for a snapshot, `rstore move-leader` helps, too.",
   },
@@ -374,13 +374,14 @@ const degraded = {
   BootstrapMemberLost: {
     meaning:
       "The member on which the cluster was being bootstrapped was lost before it confirmed. The operator never bootstraps a second time.",
-    action: "The store never served: delete the resource and its claims, and apply the resource again.",
+    action:
+      "[After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), bring the disks back. Otherwise the store never served: delete the resource and its claims, and apply the resource again.",
   },
   TwoClusters: {
     meaning:
       "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service.",
     action:
-      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the other cluster can have the newer data: follow that section. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
+      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the other cluster can have the newer data: follow that section. If the resource was created on existing claims, `this store's cluster` is only the one that answered first: compare the keys before you choose. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
   },
 } satisfies Explanations;
 
