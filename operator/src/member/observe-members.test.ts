@@ -255,6 +255,8 @@ describe("the configuration", () => {
     const clusterId = "0000000000000007";
     expect((await observeConfiguration([own, other], slotOf, { clusterId }))?.index).toBe(7n);
     expect((await observeConfiguration([other], slotOf, { clusterId }))?.index).toBe(8n);
+    const bootstrap = { clusterId, memberId: "a" };
+    expect((await observeConfiguration([own, other], slotOf, { bootstrap }))?.index).toBe(7n);
     // A recovery waits for its new cluster while the status names the old one.
     const recovery = { plan: "p", slot: 0, clusterId, disks: [], startedTime: "2026-01-01T00:00:00Z" };
     expect((await observeConfiguration([own, other], slotOf, { clusterId, recovery }))?.index).toBe(8n);

@@ -3,6 +3,7 @@ import { MemberKind as WireKind } from "@rstore/proto/rstore/v1/cluster";
 import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
 import { problemPhrases } from "@rstore/proto/words/problems";
+import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { ReplicatedStoreStatus } from "../api/v1alpha1/types.ts";
 import type { Configuration, ConfiguredMember, LogEnd, MemberKind, Report } from "../plan/observation.ts";
@@ -139,11 +140,12 @@ export async function observeConfiguration(
  */
 function preferOwnCluster(
   replicas: readonly AskedReplica[],
-  { clusterId, recovery }: ReplicatedStoreStatus,
+  recorded: ReplicatedStoreStatus,
 ): readonly AskedReplica[] {
+  const clusterId = ownClusterId(recorded);
   const members = replicas.filter(({ answer }) => answer?.kind === "member");
   const foreign = members.filter(({ answer }) => answer?.kind === "member" && answer.clusterId !== clusterId);
-  if (foreign.length === members.length || recovery?.startedTime !== undefined) return replicas;
+  if (foreign.length === members.length || recorded.recovery?.startedTime !== undefined) return replicas;
   return replicas.filter((replica) => !foreign.includes(replica));
 }
 

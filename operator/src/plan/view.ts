@@ -1,3 +1,4 @@
+import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { millisecondsFromTimestamp } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, MemberStatus } from "../api/v1alpha1/types.ts";
 import type { Configuration, ConfiguredMember, NodeState, PlanInput, Slot } from "./observation.ts";
@@ -138,9 +139,8 @@ export function highestVoterSlot(view: View): number {
 /** All cluster ids in status and on disks. */
 export function clusterIdsOf(input: PlanInput): readonly string[] {
   const ids = new Set<string>();
-  const { clusterId, bootstrap } = input.status;
-  if (clusterId !== undefined) ids.add(clusterId);
-  else if (bootstrap !== undefined) ids.add(bootstrap.clusterId);
+  const own = ownClusterId(input.status);
+  if (own !== undefined) ids.add(own);
   for (const { report } of input.slots) {
     if (report.kind === "member" || report.kind === "removed") ids.add(report.clusterId);
   }

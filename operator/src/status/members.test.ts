@@ -95,6 +95,11 @@ describe("members of another cluster, when only that cluster answers", () => {
     expect(statusOf({ ...foreign, ...scenario }).settledReplicas).toBe(3);
   });
 
+  it("are not recorded while the bootstrap of this store's cluster is unconfirmed", () => {
+    const status = { clusterId: null, members: [], bootstrap: { clusterId: "c1", memberId: "a" } };
+    expect(statusOf({ ...foreign, status } as unknown as Scenario).members).toEqual([]);
+  });
+
   it("are recorded during a recovery, which founds that cluster", () => {
     const recovery = { plan: "p", slot: 0, clusterId: "c1", disks: [], startedTime: timeOf(100) };
     const { members } = statusOf({ ...foreign, status: { members: known, recovery } });

@@ -1,3 +1,4 @@
+import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberHealth, MemberRole, MemberStatus } from "../api/v1alpha1/types.ts";
 import type { ConfiguredMember, Slot } from "../plan/observation.ts";
@@ -29,8 +30,9 @@ export function memberStatuses(view: View): readonly MemberStatus[] {
  * the old cluster.
  */
 export function isConfigurationForeign(view: View): boolean {
-  const { clusterId, recovery } = view.input.status;
-  if (clusterId === undefined || recovery?.startedTime !== undefined) return false;
+  const { status } = view.input;
+  const clusterId = ownClusterId(status);
+  if (clusterId === undefined || status.recovery?.startedTime !== undefined) return false;
   return view.input.slots.some(
     ({ report }) =>
       report.kind === "member" && report.clusterId !== clusterId && isConfigured(view, report.memberId),
