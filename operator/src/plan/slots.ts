@@ -4,7 +4,7 @@ import type { Report, Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
 import { isMadeClaim } from "./scale-out.ts";
 import type { Step } from "./step.ts";
-import { isConfigured, membersAt, orderedSlots, removalOf, type View } from "./view.ts";
+import { isConfigured, membersAt, orderedSlots, recordedVoters, removalOf, type View } from "./view.ts";
 
 /** Keeps a process in every wanted slot and in every member's slot. */
 export function planStarts(goal: Goal): Outcome {
@@ -44,18 +44,27 @@ function memberSlots(view: View): readonly number[] {
   return members.flatMap(({ id }) => view.slotHolding(id)?.index ?? []);
 }
 
-/** Without a known configuration, keeps the processes that there were and adds none. */
+/** Without a known configuration, starts only the processes that there were. */
 export function planKnownProcesses(view: View): Outcome {
   const known = [
     ...view.input.slots.filter(({ kept }) => kept).map(({ index }) => index),
     ...(view.input.status.members ?? []).flatMap(({ slot }) => slot ?? []),
     ...memberSlots(view),
   ];
-  if (known.length > 0) return { steps: startSlots(view, Math.max(...known) + 1, "the slot had a member") };
-  // The store was stopped before a leader had reported the members.
-  const disks = view.input.slots.filter(({ claim }) => claim !== undefined && claim.isUnbound !== true);
-  const count = Math.max(-1, ...disks.map(({ index }) => index)) + 1;
-  return { steps: startSlots(view, count, "the disk in this slot may belong to a member") };
+  // Until a leader has reported the members, any disk may be needed to elect one.
+  const isUnreported = view.configuration === undefined && recordedVoters(view).length === 0;
+  const slots = isUnreported ? [...known, ...slotsWithDisks(view)] : known;
+  const reason = isUnreported ? "the disk in this slot may belong to a member" : "the slot had a member";
+  return { steps: startSlots(view, Math.max(-1, ...slots) + 1, reason) };
+}
+
+export function slotsWithDisks(view: View): readonly number[] {
+  return view.input.slots.filter(mayHaveDisk).map(({ index }) => index);
+}
+
+/** False for a process that can't be created, or that still waits for its volume. */
+function mayHaveDisk({ claim, replica }: Slot): boolean {
+  return claim === undefined ? replica !== undefined : claim.isUnbound !== true;
 }
 
 /** Names the slots, each with the reason why its process does not run. */

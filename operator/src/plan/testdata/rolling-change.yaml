@@ -624,8 +624,8 @@ given:
     - { says: silent 15, replica: none, kept: true }
 steps:
   - "setTemplate h3 # processes that serve nothing need the new template"
-  - "startSlot 1 # the slot had a member"
-  - "startSlot 2 # the slot had a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
+  - "startSlot 2 # the disk in this slot may belong to a member"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "True Rolling: missing processes are being created from the new template: slots 1, 2; members with an old template have no leader: after 300 s their processes are replaced, one at a time; waiting for slots 0, 1, 2"

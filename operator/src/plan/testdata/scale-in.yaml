@@ -256,14 +256,15 @@ conditions:
 title: "Delete: claims are kept without an answer from a majority (E1)"
 given:
   spec: { replicas: 1, whenScaled: Delete }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
   slots:
     - { says: leaderless a }
     - { says: silent 9, replica: none }
 steps: []
 conditions:
-  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
 ---
 title: "Manual: a dead member in a lower slot is only reported"
 given:

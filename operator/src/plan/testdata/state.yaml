@@ -624,3 +624,15 @@ given:
 steps: []
 conditions:
   Degraded: "True DiskFull: the disk has no free inodes (df -i), so the replica ends when its log needs a new file: slot 1; remove other files from the disk, or raise spec.storage.size"
+---
+title: "no member is recorded, and the start was interrupted after one slot: the other disks get processes"
+given:
+  spec: { replicas: 3 }
+  slots: [ { says: leaderless a 60 }, { replica: none }, { replica: none } ]
+steps:
+  - "startSlot 1 # the disk in this slot may belong to a member"
+  - "startSlot 2 # the disk in this slot may belong to a member"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
