@@ -61,6 +61,13 @@ test("the advice for a lost first member names its directory", () => {
   expect(adviceFor(["blank a2"], { status } as unknown as Scenario)).toContain("put its directory back");
 });
 
+test("the advice for a damaged disk keeps its directory", () => {
+  const advice = adviceFor(["damaged", "removed b@9"], {
+    status: { clusterId: null },
+  } as unknown as Scenario);
+  expect(advice).toContain("Keep the directories until");
+});
+
 test("the advice for a full disk does not name the size of a volume", () => {
   const advice = adviceFor(["no-room a"], { configuration: { voters: "a", leader: "a" } });
   expect(advice).toContain(

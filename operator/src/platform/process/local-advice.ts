@@ -43,7 +43,9 @@ const replacements: Partial<Record<Reason, Replacement>> = {
 export function withLocalAdvice(finding: Finding, context: AdviceContext): Finding {
   const replacement = replacements[finding.reason];
   if (replacement === undefined) return finding;
-  const message = finding.message.replace(replacement.pattern, () => replacement.advice(context));
+  const message = finding.message
+    .replace(replacement.pattern, () => replacement.advice(context))
+    .replace("Keep the claims until", "Keep the directories until");
   return { ...finding, message };
 }
 
