@@ -1,19 +1,18 @@
 import type { BootstrapStatus } from "../api/v1alpha1/types.ts";
 import { explainRejected, explainStuck, explainUnreachableNodes } from "./explain-stuck.ts";
 import { isLeaderless, LEADERLESS_GRACE_SECONDS, planLeaderlessRestart } from "./leaderless-restart.ts";
-import type { Slot } from "./observation.ts";
 import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { beginRestore, planRestore } from "./restore.ts";
-import { describeSlots, startSlots } from "./slots.ts";
+import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { counted, orderedSlots, reportedId, type View } from "./view.ts";
+import { counted, orderedSlots, type View } from "./view.ts";
 
 /**
  * For a store without a recorded cluster id: bootstraps a cluster once, or adopts the cluster that the disks belong
  * to.
  */
 export function planBootstrap(view: View): Outcome {
-  const { status, slots } = view.input;
+  const { status } = view.input;
   if (status.bootstrap !== undefined) return confirmBootstrap(view, status.bootstrap);
   const count = slotsToAsk(view);
   const steps = startSlots(
@@ -21,8 +20,7 @@ export function planBootstrap(view: View): Outcome {
     count,
     "the disk in this slot has to be checked before a cluster is bootstrapped",
   );
-  const stamped = slots.find(({ report }) => report.kind === "member" || report.kind === "removed");
-  if (stamped !== undefined) return adopt(view, steps);
+  if (hasEarlierCluster(view)) return adopt(view, steps);
   const restore = planRestore(view);
   if (restore.findings !== undefined) {
     // How long a restore takes depends on the amount of data. With a warning, such as a missing Secret, it has not begun.
@@ -39,6 +37,17 @@ export function planBootstrap(view: View): Outcome {
     return { steps, findings: [...troubles, progress("WaitingForBlankDisks", message)] };
   }
   return bootstrapFirst(view);
+}
+
+/**
+ * Whether a disk has the data of a cluster that status does not record, except for the first member of a bootstrap.
+ * Nothing may be bootstrapped then. Nor may status suggest that the store is empty, or a person may delete its claims.
+ */
+export function hasEarlierCluster({ input }: View): boolean {
+  const first = input.status.bootstrap?.memberId;
+  return input.slots.some(
+    ({ report }) => report.kind === "removed" || (report.kind === "member" && report.memberId !== first),
+  );
 }
 
 /** Says why slots above the wanted ones matter, for instance after `spec.replicas` was lowered. */
@@ -75,13 +84,7 @@ function explainStuckSlots(view: View, slots: readonly number[]): readonly Findi
 
 /** The wanted slots and all slots up to the highest with a disk, since any disk may belong to a cluster. */
 function slotsToAsk(view: View): number {
-  const used = view.input.slots.filter(mayHaveDisk);
-  return Math.max(view.input.spec.replicas, ...used.map(({ index }) => index + 1));
-}
-
-/** False for a process that can't be created, or that still waits for its volume. */
-function mayHaveDisk({ claim, replica }: Slot): boolean {
-  return claim === undefined ? replica !== undefined : claim.isUnbound !== true;
+  return Math.max(view.input.spec.replicas, ...slotsWithDisks(view).map((index) => index + 1));
 }
 
 function bootstrapFirst(view: View): Outcome {
@@ -103,13 +106,11 @@ function bootstrapFirst(view: View): Outcome {
 /** Once status names the first member, no other member may be bootstrapped. */
 function confirmBootstrap(view: View, bootstrap: BootstrapStatus): Outcome {
   const steps = startSlots(view, slotsToAsk(view), "a cluster is being bootstrapped");
+  // After a restore of the control plane, the first member may have been replaced long ago.
+  if (hasEarlierCluster(view)) return adopt(view, steps);
   const { clusterId, memberId } = bootstrap;
-  // Any member confirms. After a restore of the control plane, the first one may have been replaced long ago.
-  const witness = orderedSlots(view).find(
-    ({ report }) => report.kind === "member" && report.clusterId === clusterId,
-  );
-  if (witness !== undefined) {
-    const reason = `member ${reportedId(witness)} confirmed cluster ${clusterId}`;
+  if (view.input.slots.some(({ report }) => report.kind === "member" && report.memberId === memberId)) {
+    const reason = `member ${memberId} confirmed cluster ${clusterId}`;
     return {
       steps: [...steps, { kind: "recordClusterId", clusterId, reason }],
       findings: [progress("Bootstrapping", reason)],
@@ -134,10 +135,10 @@ function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: r
     return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`), ...troubles] };
   }
   const message = `no slot has the disk of ${first}. A second cluster is never bootstrapped: restore the volume, or delete the resource and its claims to start again`;
-  return { steps, findings: [trouble("BootstrapMemberLost", message)] };
+  return { steps, findings: [explainDamage(view) ?? trouble("BootstrapMemberLost", message)] };
 }
 
-/** The resource was deleted and created again, or lost its status: the disks still know the cluster. */
+/** The resource was created again, or its status is lost or older than the disks: these still know the cluster. */
 function adopt(view: View, steps: readonly Step[]): Outcome {
   const clusterId = view.input.slots
     .map(({ report }) =>
@@ -174,11 +175,8 @@ function explainNoLeader(view: View): readonly Finding[] {
   const members = asked.filter((index) => reportOf(index)?.kind === "member");
   const isOver = members.every((index) => isLeaderless(view, view.slot(index)!, LEADERLESS_GRACE_SECONDS));
   if (!isOver) return [];
-  const damaged = asked.filter((index) => reportOf(index)?.kind === "damaged");
-  if (members.length === 0 && damaged.length > 0) {
-    const message = `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)`;
-    return [trouble("NoQuorum", message)];
-  }
+  const damage = members.length === 0 ? explainDamage(view) : undefined;
+  if (damage !== undefined) return [damage];
   const others = asked.filter((index) => !members.includes(index));
   const save =
     members.length === 0
@@ -195,4 +193,14 @@ function explainNoLeader(view: View): readonly Finding[] {
       : `; the disks in ${describeSlots(view, others)} belong to no member: if the majority was there, ${advice}`;
   const message = `all disks were checked, and ${what}${lost}`;
   return [trouble("NoQuorum", message)];
+}
+
+/** A damaged disk does not report its member, and may have the only data. */
+function explainDamage(view: View): Finding | undefined {
+  const damaged = view.input.slots
+    .filter(({ report }) => report.kind === "damaged")
+    .map(({ index }) => index);
+  if (damaged.length === 0) return undefined;
+  const message = `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)`;
+  return trouble("NoQuorum", message);
 }

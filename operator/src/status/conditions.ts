@@ -1,11 +1,12 @@
 import type { Reason } from "../api/v1alpha1/reasons.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { Condition, ConditionStatus, ConditionType } from "../api/v1alpha1/types.ts";
+import { hasEarlierCluster } from "../plan/bootstrap.ts";
 import type { Finding } from "../plan/outcome.ts";
 import type { Plan } from "../plan/plan.ts";
 import { majority } from "../plan/quorum-guard.ts";
 import { describeSlots } from "../plan/slots.ts";
-import { clusterIdsOf, counted, hasLostStore, recordedVoters, reportedId, type View } from "../plan/view.ts";
+import { counted, hasLostStore, recordedVoters, reportedId, type View } from "../plan/view.ts";
 
 interface Verdict {
   readonly status: ConditionStatus;
@@ -113,14 +114,6 @@ function notFoundedVerdict(view: View, findings: readonly Finding[]): Verdict {
   // Shown in Available, where people look first.
   const reason = cause?.level === "trouble" ? cause.reason : "NotFounded";
   return { status: "False", reason, message: cause === undefined ? state : `${state}: ${cause.message}` };
-}
-
-/**
- * Whether a disk has the data of a cluster that this resource did not bootstrap. The status must then not suggest that
- * the store is empty, or a person may delete its claims.
- */
-function hasEarlierCluster({ input }: View): boolean {
-  return input.status.bootstrap === undefined && clusterIdsOf(input).length > 0;
 }
 
 /** Names the nodes that are out of reach with their voters, since nothing else may explain the silence. */

@@ -412,29 +412,27 @@ conditions:
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
   Degraded: "True NodeUnreachable: the nodes of slots 1, 2 are unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
 ---
-title: "the status is older than the disks, and the first member was replaced: its cluster is recorded"
+title: "the status is older than the disks, and the first member was replaced: its cluster is adopted"
 given:
   spec: { replicas: 3 }
   status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  configuration: { voters: a2 b c }
   slots: [ { says: member a2 }, { says: member b }, { says: member c } ]
 steps:
-  - "recordClusterId c1 # member a2 confirmed cluster c1"
+  - "recordClusterId c1 # adopt cluster c1 with 3 voters"
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet"
-  Progressing: "True Bootstrapping: member a2 confirmed cluster c1"
-  Degraded: "False NotFounded: there are no members yet"
+  Progressing: "True Adopting: adopt cluster c1 with 3 voters"
 ---
 title: "the first member is blank again, and others are in its cluster: nothing is bootstrapped"
 given:
   spec: { replicas: 3 }
   status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
   slots: [ { says: blank a }, { says: member b }, { says: member c } ]
-steps:
-  - "recordClusterId c1 # member b confirmed cluster c1"
+steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet"
-  Progressing: "True Bootstrapping: member b confirmed cluster c1"
-  Degraded: "False NotFounded: there are no members yet"
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "False NotFounded: the members are not known yet"
 ---
 title: "kept claims: a damaged disk may have the only keys, so nobody is advised to delete it"
 given:
@@ -445,4 +443,36 @@ steps: []
 conditions:
   Available: "False NoQuorum: the cluster on the disks is not adopted yet: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "True NoQuorum: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
+---
+title: "the first member is blank again, and a removed disk shows that its cluster has served: nothing is bootstrapped"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: blank a }, { says: silent 5 }, { says: removed c@9 } ]
+steps: []
+conditions:
+  Available: "False NotFounded: the cluster on the disks is not adopted yet: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "False NotFounded: the members are not known yet"
+---
+title: "the status is older than the disks, and one member of three is left: the missing majority is explained"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: blank a2 }, { says: leaderless b 400 }, { says: blank c2 } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "True NoQuorum: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+---
+title: "the first member is not confirmed, and a disk is damaged: nobody is advised to delete it"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: damaged, replica: CrashLoop } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: the cluster is not bootstrapped yet: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
   Degraded: "True NoQuorum: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
