@@ -1,14 +1,26 @@
-import type { Slot } from "./observation.ts";
+import type { Report, Slot } from "./observation.ts";
 import { type Finding, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { orderedSlots, reportedId, type View } from "./view.ts";
 
 const wayOut = "delete keys and compact the history (spec.compaction, `rstore compact REVISION`)";
 const moreRoom = "remove other files from the disk, or raise spec.storage.size";
-const snapshotProblems = [
-  ["create", "the disk has no room to create the snapshot that another member needs"],
-  ["receive", "the disk has no room for the snapshot that its member needs"],
-] as const;
+
+/** Shortages of a disk that still has room for puts. */
+const shortages: readonly (readonly [(report: Report & { kind: "member" }) => boolean, string])[] = [
+  [
+    (report) => report.isOutOfInodes === true,
+    "the disk has no free inodes (df -i), so the replica ends when its log needs a new file",
+  ],
+  [
+    (report) => report.lacksSnapshotRoom === "create",
+    "the disk has no room to create the snapshot that another member needs",
+  ],
+  [
+    (report) => report.lacksSnapshotRoom === "receive",
+    "the disk has no room for the snapshot that its member needs",
+  ],
+];
 
 /** Reports members that refuse puts, or would refuse them as leaders. They serve everything else (B11). */
 export function findFullStore(view: View): readonly Finding[] {
@@ -32,24 +44,13 @@ export function findFullStore(view: View): readonly Finding[] {
   return findings;
 }
 
-/** Reports disks that keep a member from catching up. They can have room for puts, so no other finding names them. */
-export function findNoRoomForSnapshots(view: View): readonly Finding[] {
-  return snapshotProblems.flatMap(([action, problem]) => {
-    const slots = orderedSlots(view).filter(
-      ({ report }) => report.kind === "member" && report.lacksSnapshotRoom === action,
-    );
-    return slots.length === 0
-      ? []
-      : [trouble("DiskFull", `${problem}: ${slotsOf(view, slots)}; ${moreRoom}`)];
+/** Reports disks that have room for puts, but no free inodes or no room for a snapshot. */
+export function findDiskShortages(view: View): readonly Finding[] {
+  return shortages.flatMap(([applies, problem]) => {
+    const slots = orderedSlots(view).filter(({ report }) => report.kind === "member" && applies(report));
+    if (slots.length === 0) return [];
+    return [trouble("DiskFull", `${problem}: ${slotsOf(view, slots)}; ${moreRoom}`)];
   });
-}
-
-/** Reports disks on which no file can be created. Their members serve until the log needs one. */
-export function findNoInodes(view: View): readonly Finding[] {
-  const slots = orderedSlots(view).filter(({ report }) => report.kind === "member" && report.isOutOfInodes);
-  if (slots.length === 0) return [];
-  const problem = "the disk has no free inodes (df -i), so the replica ends when its log needs a new file";
-  return [trouble("DiskFull", `${problem}: ${slotsOf(view, slots)}; ${moreRoom}`)];
 }
 
 function fullness({ report }: Slot): "quota" | "disk" | undefined {

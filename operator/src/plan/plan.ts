@@ -1,7 +1,7 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { planDeletion } from "./deletion.ts";
-import { findFullStore, findNoInodes, findNoRoomForSnapshots } from "./full-store.ts";
+import { findDiskShortages, findFullStore } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
 import { planLeaderlessRestart } from "./leaderless-restart.ts";
 import {
@@ -70,9 +70,8 @@ export function plan(input: PlanInput): Plan {
         ...findStalledWrites(view),
         ...findUnreportedNodes(view),
         ...(input.findings ?? []),
-        // Last, because the first trouble is the reason of `Degraded`, and these alone keep no client waiting.
-        ...findNoInodes(view),
-        ...findNoRoomForSnapshots(view),
+        // The first trouble becomes the reason of `Degraded`. Shortages come last, because they don't delay requests.
+        ...findDiskShortages(view),
       ];
   const findings = [...(outcome.findings ?? []), ...standing];
   const steps = possibleSteps(input, [
@@ -110,7 +109,7 @@ function planAll(view: View): Outcome {
   const { recovery } = input.status;
   const clusterIds = clusterIdsOf(input);
   if (clusterIds.length > 1 && recovery?.startedTime === undefined) {
-    // People wait for the reason Paused before they stop a store.
+    // The documented commands to stop a store wait for the reason Paused.
     const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
     return { findings: [explainTwoClusters(view, clusterIds), ...paused] };
   }
@@ -135,7 +134,7 @@ function planPaused(view: View): Outcome {
 }
 
 function explainPause({ findings = [] }: PlanInput, effect: string): Finding {
-  // A spec that has lost fields pauses the store without `spec.paused`.
+  // The operator also pauses a store if an older CustomResourceDefinition hides fields of its spec.
   const isDefinitionOld = findings.some(({ reason }) => reason === "OldDefinition");
   return progress("Paused", `${isDefinitionOld ? "the store is paused" : "spec.paused is set"}: ${effect}`);
 }
