@@ -131,7 +131,8 @@ it("retries a request if a proxy with an unchecked certificate is overloaded", a
   expect(tunnels).toBe(2);
 });
 
-it("names a proxy whose certificate is for other hosts", async () => {
+/** Creates an authority that this process trusts until the test ends. */
+async function createTrustedAuthority() {
   const authority = await createTestAuthority();
   const trusted = getCACertificates();
   setDefaultCACertificates([authority.cert]);
@@ -139,19 +140,18 @@ it("names a proxy whose certificate is for other hosts", async () => {
     setDefaultCACertificates(trusted);
     authority.close();
   });
+  return authority;
+}
+
+it("names a proxy whose certificate is for other hosts", async () => {
+  const authority = await createTrustedAuthority();
   const port = await listen(createTlsServer(await authority.issue("proxy", { hosts: ["other.example"] })));
   expect(await errorThrough(port, 10_000, "https")).toMatch(/^the proxy in HTTPS_PROXY .* for other hosts/);
 });
 
 it("closes the connection to a proxy with TLS that never answers", async () => {
-  const authority = await createTestAuthority();
-  const trusted = getCACertificates();
-  setDefaultCACertificates([authority.cert]);
-  onTestFinished(() => {
-    setDefaultCACertificates(trusted);
-    authority.close();
-    vi.useRealTimers();
-  });
+  const authority = await createTrustedAuthority();
+  onTestFinished(() => void vi.useRealTimers());
   const proxy = createTlsServer(await authority.issue("proxy"));
   const port = await listen(proxy);
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
