@@ -195,7 +195,7 @@ export class Transaction {
     // Once the commit has begun, a compacted read must not repeat the transaction: its writes could be applied twice.
     if (!this.#isClosed && error instanceof RstoreError && error.reason === "compacted")
       this.#compacted ??= error;
-    // All reads await the first one, so the stack of its error does not show which function called this read.
+    // The error may come from the transaction's first read, which all later reads await. Add the stack of this read's caller.
     return withCallerStack(error);
   }
 }

@@ -4,7 +4,7 @@ import { type Client, RstoreError } from "@rstore/client";
 /** For long tests: writers without a pause take all processor time, which slows down the starts of replicas. */
 export const lightLoad = { pauseMs: 50 };
 
-/** Writes until it is stopped or the client is closed, and records every failure. */
+/** Starts `count` loops that put keys and record every failure. The loops end at `stop`, or when the client is closed. */
 export function startWriters(client: Client, count: number, { pauseMs = 0 } = {}) {
   const failures: unknown[] = [];
   let written = 0;

@@ -1,21 +1,21 @@
 /** The first bytes of a backup. */
 export const BACKUP_MAGIC = "RSTOREBK";
-/** In the meta pages of a bbolt file, such as a snapshot of etcd. */
+/** The number that marks the meta pages of bbolt, the file format of etcd's snapshots. */
 export const BBOLT_MAGIC = 0xed0cdaed;
 const BBOLT_MAGIC_OFFSET = 16;
 
 /** The first bytes of gzip, zip, zstd, xz, bzip2 and lz4. */
 const COMPRESSED = /^(1f8b|504b0304|28b52ffd|fd377a58|425a68|04224d18)/;
-/** Text may contain the word at this offset, but not the zero that pads the field before it. */
+/** The magic of tar, with the zero byte before it, so that a text that contains "ustar" does not match. */
 const TAR_MAGIC = "\0ustar";
 const TAR_MAGIC_OFFSET = 256;
 
-/** {@link fileFormatOf} reads no more than this. */
+/** The number of bytes at the start of a file that {@link fileFormatOf} needs to recognize every format. */
 export const FORMAT_MAX_BYTES = TAR_MAGIC_OFFSET + TAR_MAGIC.length;
 
 export type FileFormat = "backup" | "etcd-snapshot" | "tar" | "compressed";
 
-/** What to tell a person after the name of such a file. */
+/** Error messages for packed files. The caller puts the name of the file before them. */
 export const unpackAdvice = {
   tar: "is a tar archive: unpack it first",
   compressed: "is a compressed file: unpack it first",

@@ -41,7 +41,7 @@ export function planBootstrap(view: View): Outcome {
 
 /**
  * Whether a disk has the data of a cluster that status does not record, except for the first member of a bootstrap.
- * Nothing may be bootstrapped then. Nor may status suggest that the store is empty, or a person may delete its claims.
+ * If so, the operator must not bootstrap, and must not report an empty store, whose claims a person might delete.
  */
 export function hasEarlierCluster({ input }: View): boolean {
   const first = input.status.bootstrap?.memberId;
@@ -138,7 +138,7 @@ function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: r
   return { steps, findings: [explainDamage(view) ?? trouble("BootstrapMemberLost", message)] };
 }
 
-/** The resource was created again, or its status is lost or older than the disks: these still know the cluster. */
+/** Takes the cluster id from the disks, if the resource was created again, or its status is lost or outdated. */
 function adopt(view: View, steps: readonly Step[]): Outcome {
   const clusterId = view.input.slots
     .map(({ report }) =>

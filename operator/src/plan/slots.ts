@@ -44,7 +44,7 @@ function memberSlots(view: View): readonly number[] {
   return members.flatMap(({ id }) => view.slotHolding(id)?.index ?? []);
 }
 
-/** Without a known configuration, starts only the processes that there were. */
+/** While the configuration is unknown, starts the replicas that existed before, and no new ones. */
 export function planKnownProcesses(view: View): Outcome {
   const known = [
     ...view.input.slots.filter(({ kept }) => kept).map(({ index }) => index),

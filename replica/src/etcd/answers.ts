@@ -23,7 +23,7 @@ interface EncodingTime {
  * The responses that are being read, in several turns of the event loop. Their length is not limited, but their memory is,
  * for all callers together. A complete response is counted by rpc/admission.ts.
  *
- * Two limits apply, and each has its own count. This class counts the bytes of the items against `inflight_max_bytes`.
+ * Responses are counted against two limits. This class counts the bytes of their items against `inflight_max_bytes`.
  * `ListMemory` estimates the peak memory of long lists, which is several times as much, against the replica's memory limit.
  */
 export class Answers {

@@ -39,7 +39,7 @@ export const milliseconds = z.preprocess(
     .positive()
     .max(TIMER_MAX_MS),
 );
-/** The options of etcd for addresses and URLs take lists. */
+/** Users of etcd may give a list, because its options accept several addresses or URLs. */
 const isList = (value: unknown) => typeof value === "string" && value.includes(",");
 /** The message for an invalid address. */
 export const addressError =

@@ -9,7 +9,7 @@ const problems: Record<FileFormat, string> = {
   ...unpackAdvice,
 };
 
-/** Refuses files that are mistaken for an export. */
+/** Throws an error with advice if the input of an import is a backup, a snapshot of etcd or a packed file. */
 export function refuseOtherFormat(firstLine: Uint8Array, name: string): void {
   const format = fileFormatOf(firstLine);
   if (format !== undefined) throw new CliError(exitCodes.usage, `${name} ${problems[format]}`);

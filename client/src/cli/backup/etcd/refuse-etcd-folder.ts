@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { BackupError } from "../backup-error.ts";
 import { isDatabase } from "./etcd-snapshot.ts";
 
-/** A folder with many other files is not read to its end. */
+/** The search for a snapshot opens at most this many files of the folder. */
 const FILES_READ = 100;
 
 /** Throws a BackupError with advice if a folder without backups has the data directory or a snapshot of an etcd. */
 export async function refuseEtcdFolder(folder: string): Promise<void> {
-  // The folder may be the data directory, or its `member` or `member/snap`.
+  // The user may have named etcd's data directory, or its subfolder `member` or `member/snap`.
   for (const database of ["member/snap/db", "snap/db", "db"]) {
     if (!(await isDatabaseFile(join(folder, database)))) continue;
     throw new BackupError(
@@ -24,7 +24,7 @@ export async function refuseEtcdFolder(folder: string): Promise<void> {
   }
 }
 
-/** Opening a pipe would wait for a writer, so only regular files are read. */
+/** Reads only regular files, because opening a named pipe blocks until another process writes to it. */
 function isDatabaseFile(path: string): Promise<boolean> {
   return stat(path)
     .then((found) => found.isFile() && isDatabase(path))

@@ -112,7 +112,7 @@ describe("a backup file", () => {
     await expect(read([gzipSync("a snapshot")])).rejects.toThrow("compressed file: unpack it first");
   });
 
-  it("is refused with the advice to unpack it if it is a tar archive or compressed by bzip2 or lz4", async () => {
+  it("in the format tar, bzip2 or lz4 is refused with the advice to unpack it", async () => {
     const tar = gunzipSync(
       await makeArchive([{ path: "snapshot.db", content: "keys" }], "etcd", new Date(0)),
     );

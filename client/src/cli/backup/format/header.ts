@@ -55,7 +55,7 @@ export function encodeHeader(header: BackupHeader): Buffer {
   return bytes;
 }
 
-/** Other tools keep the snapshots of etcd in archives and compressed files. */
+/** Returns the advice to unpack a tar archive or a compressed file, or an empty string. Backup tools often pack etcd's snapshots. */
 async function adviceToUnpack(start: Buffer, source: ByteSource): Promise<string> {
   const format = fileFormatOf(Buffer.concat([start, await source.take(FORMAT_MAX_BYTES - start.length)]));
   return format === "tar" || format === "compressed" ? `. It ${unpackAdvice[format]}` : "";

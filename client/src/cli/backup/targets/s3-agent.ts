@@ -93,18 +93,18 @@ function superviseTunnels(agent: Agent, connectMaxMs: number): void {
 
 /** The error for the SDK when a tunnel does not open. `socket` is the connection to the proxy. */
 function tunnelError(error: TunnelError, socket: Duplex): Error {
-  // With NODE_TLS_REJECT_UNAUTHORIZED=0 the socket has such an error, too, but the tunnel fails for another reason.
+  // With NODE_TLS_REJECT_UNAUTHORIZED=0, `authorizationError` is also set when the tunnel fails for another reason.
   if (socket instanceof TLSSocket && String(socket.authorizationError) === error.code) {
     const advice = "name its authority's file in NODE_EXTRA_CA_CERTS";
     const reason = isWithoutIssuer(error.code ?? "")
       ? `its certificate is not from a trusted authority: ${advice}`
       : connectionFailure(error);
-    // With the code or the cause of the original, the message would be about the certificate of the S3 server.
+    // The new error has no code and no cause. Otherwise `s3Problem` would blame the S3 server's certificate.
     return new Error(`the proxy in HTTPS_PROXY can't be used: ${reason}`);
   }
   if (error.syscall === "connect" || error.syscall === "getaddrinfo")
     error.message = `can't reach the proxy in HTTPS_PROXY: ${error.message}`;
-  // The SDK retries ECONNRESET. Use that code if the proxy answers 5xx, or closes the connection without an answer.
+  // Make the SDK retry if the proxy answers 5xx or closes the connection: the SDK retries errors with the code ECONNRESET.
   if (error.code === "ERR_PROXY_TUNNEL" && (error.statusCode ?? 500) >= 500) error.code = "ECONNRESET";
   return error;
 }
