@@ -105,6 +105,50 @@ describe("a replica that asks for a place", () => {
   });
 });
 
+describe("a replica that asks for a place near the limits", () => {
+  const voters = (count: number) =>
+    Array.from({ length: count }, (_, index) => [index + 1, "voter", true] as const);
+  const learnersIn = (plan: string[] | undefined) => plan?.filter((one) => one.startsWith("learner"));
+
+  test("gets its vote together with as many others as there are votes left", () => {
+    const listing = listingOf(
+      ...voters(7),
+      [8, "learner", true],
+      [9, "learner", true],
+      [10, "learner", true],
+    );
+    expect(learnersIn(planFor(10, listing, { others: [8, 9] }))).toEqual(["learner 9"]);
+  });
+
+  test("learns why it stays a learner when all votes are taken", () => {
+    expect(() => planFor(10, listingOf(...voters(9), [10, "learner", true]))).toThrow(
+      "at most 9 voters: this replica stays a learner until a voter is removed",
+    );
+  });
+
+  test("takes the vote of its former self while another learner waits for a vote", () => {
+    const listing = listingOf(
+      ...voters(8),
+      [9, "voter", false],
+      [10, "learner", true],
+      [19, "learner", true],
+    );
+    const plan = planFor(19, listing, { others: [10] });
+    expect(learnersIn(plan)).toEqual(["learner 10"]);
+    expect(plan).not.toContain("voter 9");
+    expect(() => planFor(10, listing, { others: [19] })).toThrow("at most 9 voters");
+  });
+
+  test("learns how to make room when all places are taken", () => {
+    const gone = (count: number) =>
+      Array.from({ length: count }, (_, index) => [10 * (index + 1), "learner", false] as const);
+    expect(planFor(2, listingOf(...voters(1), ...gone(14)))).toHaveLength(16);
+    expect(() => planFor(2, listingOf(...voters(1), ...gone(15)))).toThrow(
+      'at most 16 members: remove a learner with "rstore member remove"',
+    );
+  });
+});
+
 describe("a learner that would be the second voter", () => {
   /** Returns a function by which a replica asks the leader for a place, and gets its kind. */
   function leaderWith(token: JoinToken | undefined) {

@@ -1,3 +1,4 @@
+import { MEMBERS_MAX, VOTERS_MAX } from "../raft/confchange/configuration.ts";
 import { type JoinToken, withInvitation, withoutInvitation } from "./invitations.ts";
 import {
   type CallOptions,
@@ -14,6 +15,9 @@ const ASKED_RECENTLY_MS = 5_000;
 const TOGETHER_MAX_MS = 10_000;
 /** Shorter than the newcomer waits, so that it gets the reason when there is no majority. */
 const LISTING_MAX_MS = 5_000;
+
+const TOO_MANY_MEMBERS = `a cluster has at most ${MEMBERS_MAX} members: remove a learner with "rstore member remove"`;
+const TOO_MANY_VOTERS = `a cluster has at most ${VOTERS_MAX} voters: this replica stays a learner until a voter is removed`;
 
 export type Newcomer = Omit<TargetMember, "kind"> & {
   /** 0n if the replica belongs to no cluster yet. */
@@ -78,7 +82,7 @@ export class Admissions {
     try {
       target = planAdmission(listing, memberId, newcomer, company);
     } catch (error) {
-      // No learner waits for a replica that is refused for its address, either.
+      // No learner waits for a replica that is refused for its address or for a limit, either.
       this.#asked.delete(newcomer.id);
       throw error;
     }
@@ -112,8 +116,8 @@ export class Admissions {
 /**
  * The next configuration towards a vote for the newcomer. Undefined if there is nothing to change now.
  *
- * All replicas that have caught up get their votes together. With an even number of voters the cluster would tolerate no
- * more failures than with one voter less, so it waits a while for a further one.
+ * All replicas that have caught up get their votes together, up to `VOTERS_MAX`. With an even number of voters the cluster
+ * would tolerate no more failures than with one voter less, so it waits a while for a further one.
  *
  * A server that lost its disk comes back with a new id under its old name and address. It takes the place of its former
  * self, which can't return.
@@ -130,29 +134,35 @@ export function planAdmission(
   const isActive = (id: bigint): boolean =>
     id === leaderId || progress.some(({ memberId, active }) => memberId === id && active);
   refuseSharedAddress(newcomer, members, isActive);
-  const isFormerSelf = (member: TargetMember, of: Omit<TargetMember, "kind">): boolean =>
+  const isFormerSelf = (member: ListedMember, of: Omit<TargetMember, "kind">): boolean =>
     member.id !== of.id && member.peerUrl === of.peerUrl && member.name === of.name && !isActive(member.id);
   if (own === undefined) {
     // A former voter keeps its vote until the newcomer has caught up.
-    const staying = members.filter(
-      (one) => one.kind !== "learner" || !isFormerSelf(targetFrom(one), newcomer),
-    );
+    const staying = members.filter((one) => one.kind !== "learner" || !isFormerSelf(one, newcomer));
+    if (staying.length >= MEMBERS_MAX) throw limitError(TOO_MANY_MEMBERS);
     return [...staying.map(targetFrom), { ...newcomer, kind: "learner" }];
   }
   const ready = members.filter(
     (member) => member.kind === "learner" && company.ids.has(member.id) && hasCaughtUp(member, listing),
   );
   if (!ready.includes(own)) return undefined;
-  const staying = members.filter(
-    (member) =>
-      !ready.includes(member) && !ready.some((one) => isFormerSelf(targetFrom(member), targetFrom(one))),
-  );
-  const votes = ready.length + staying.filter(({ kind }) => kind !== "learner").length;
-  if (votes % 2 === 0 && company.ids.size > ready.length && company.isPatient) return undefined;
-  return [
-    ...staying.map(targetFrom),
-    ...ready.map((member) => ({ ...targetFrom(member), kind: "voter" as const })),
-  ];
+  let target = members.map(targetFrom);
+  for (const learner of new Set([own, ...ready])) {
+    const leaving = members.filter((one) => one === learner || isFormerSelf(one, targetFrom(learner)));
+    const staying = target.filter(({ id }) => !leaving.some((one) => one.id === id));
+    if (countVoters(staying) < VOTERS_MAX) target = [...staying, { ...targetFrom(learner), kind: "voter" }];
+    else if (learner === own) throw limitError(TOO_MANY_VOTERS);
+  }
+  const shouldWait = countVoters(target) % 2 === 0 && company.ids.size > ready.length && company.isPatient;
+  return shouldWait ? undefined : target;
+}
+
+function countVoters(members: readonly TargetMember[]): number {
+  return members.filter(({ kind }) => kind === "voter").length;
+}
+
+function limitError(message: string): ReplicaError {
+  return new ReplicaError("invalid-argument", message, { outcome: "not-applied" });
 }
 
 type ListedMember = MemberListing["members"][number];
