@@ -44,3 +44,10 @@ it("the error for a full disk names the causes that leave free bytes", () => {
   const { message } = raiseWriteFailure(new FatalGate(() => {}), { code: "ENOSPC" });
   expect(message).toMatch(/inodes.*df -i.*quota/);
 });
+
+it.each([
+  ["ENOENT", "was deleted or unmounted"],
+  ["EROFS", "dmesg"],
+])("the error for a write that fails with %s says where to look", (code, advice) => {
+  expect(raiseWriteFailure(new FatalGate(() => {}), { code }).message).toContain(advice);
+});

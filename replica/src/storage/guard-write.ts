@@ -1,5 +1,12 @@
 import type { FatalGate } from "./fatal-gate.ts";
-import { diskReason, FAILED_DISK_ADVICE, FULL_DISK_ADVICE, isFull, machineAdvice } from "./io-error.ts";
+import {
+  diskReason,
+  FAILED_DISK_ADVICE,
+  FULL_DISK_ADVICE,
+  isFull,
+  machineAdvice,
+  missingFileAdvice,
+} from "./io-error.ts";
 import type { StorageFaults } from "./types.ts";
 
 export interface GuardOptions {
@@ -72,6 +79,6 @@ export function raiseWriteFailure(gate: FatalGate, cause: unknown): Error {
 /** Ends the process after a failed call on a file, with the exit code and the advice for its cause. */
 export function raiseDiskFailure(gate: FatalGate, problem: string, cause: unknown): Error {
   const why = cause instanceof Error ? cause.message : String(cause);
-  const advice = machineAdvice(cause) ?? FAILED_DISK_ADVICE;
+  const advice = machineAdvice(cause) ?? missingFileAdvice(cause) ?? FAILED_DISK_ADVICE;
   return gate.raise(diskReason(cause) ?? "diskFailed", `${problem}: ${why}; ${advice}`, cause);
 }

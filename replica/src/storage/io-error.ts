@@ -83,6 +83,12 @@ export function machineAdvice(error: unknown): string | undefined {
   return machineFailures.find(([errnos]) => errnos.includes(number))?.[1];
 }
 
+/** Advice if a call failed because a file of a running replica is gone. */
+export function missingFileAdvice(error: unknown): string | undefined {
+  if (systemCodeOf(error) !== "ENOENT") return undefined;
+  return "a file or folder was deleted or unmounted: stop the job that did it, and start the replica again to check its data";
+}
+
 /** Advice if a copy of the store failed for lack of threads, memory or file descriptors. */
 export function shortageAdvice(error: unknown): string | undefined {
   const code = systemCodeOf(error);
