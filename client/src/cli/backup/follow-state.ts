@@ -9,7 +9,7 @@ export interface FollowReport {
   readonly newestTime: string | undefined;
   /** The newest revision in the backups. */
   readonly revision: number | undefined;
-  /** Why the last increment or the last full copy failed or hangs, why a restore would fail, or which cluster has no backups. */
+  /** Why the last increment or the last full copy failed or hangs, why a restore would fail, which cluster has no backups, or why old backups stay. */
   readonly problem: string | undefined;
 }
 
@@ -21,6 +21,8 @@ export class FollowState {
   stallProblem: string | undefined;
   /** Set while the newest full copy has another encryption key than the increments. */
   keyProblem: string | undefined;
+  /** Set while a backup that is no longer kept can't be deleted. */
+  deleteProblem: string | undefined;
   /** Times of the oldest full copies, by cluster. */
   #oldestMs: ReadonlyMap<string, number> = new Map();
   #newest: { readonly clusterId: string; readonly revision: number; readonly timeMs: number } | undefined;
@@ -66,7 +68,12 @@ export class FollowState {
       newestTime: newest && new Date(newest.timeMs).toISOString(),
       revision: newest?.revision,
       problem:
-        this.stallProblem ?? this.#problem ?? this.#copyProblem ?? this.keyProblem ?? this.clusterProblem,
+        this.stallProblem ??
+        this.#problem ??
+        this.#copyProblem ??
+        this.keyProblem ??
+        this.clusterProblem ??
+        this.deleteProblem,
     };
   }
 }

@@ -71,6 +71,10 @@ class MemoryTarget implements BackupTarget {
   /** The keys of encrypted backups, by name. */
   readonly keys = new Map<string, Uint8Array>();
   lostRevision = 0;
+  mayDelete = true;
+  refusedDeletions = 0;
+  /** The names of the backups that were read to their end. */
+  readonly readWhole: string[] = [];
   /** Full copies fail while there are more backups than this. */
   room = Number.POSITIVE_INFINITY;
   /** While this is set, the target looks empty and refuses new backups with the error that it returns. */
@@ -111,13 +115,16 @@ class MemoryTarget implements BackupTarget {
     await writer.begin();
     await writer.end(0);
     yield* chunks;
+    this.readWhole.push(name);
   }
 
   async delete(name: string): Promise<void> {
-    this.entries.splice(
-      this.entries.findIndex((entry) => entry.name === name),
-      1,
-    );
+    if (!this.mayDelete) {
+      this.refusedDeletions++;
+      throw new BackupError("access denied");
+    }
+    const index = this.entries.findIndex((entry) => entry.name === name);
+    if (index >= 0) this.entries.splice(index, 1);
   }
 
   get names(): readonly string[] {
@@ -450,6 +457,24 @@ it("old backups are deleted, except those of other clusters in the same place", 
   await eventually(() =>
     expect(old()).toEqual(["00000000000000c1 2", "00000000000000c2 1", "00000000000000c2 2"]),
   );
+});
+
+it("a refused deletion is a problem until a retry succeeds, and only that retry reads the full copy again", async () => {
+  const target = new MemoryTarget();
+  for (const revision of [1, 2, 3]) {
+    const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision, timeMs: revision };
+    target.entries.push({ ...copy, name: `old ${revision}`, bytes: 1 });
+  }
+  target.mayDelete = false;
+  const options = { target, keepMs: 60_000, checkEveryMs: 1 };
+  const { state } = await follow(new Source(), 3_600_000, undefined, options);
+  const old = (names: readonly string[]) => names.filter((name) => name.startsWith("old"));
+  await eventually(() => expect(target.refusedDeletions).toBeGreaterThan(2));
+  expect(state.report.problem).toBe("old backups were not deleted: access denied");
+  expect(old(target.readWhole)).toEqual(["old 3"]);
+  target.mayDelete = true;
+  await eventually(() => expect(state.report.problem).toBeUndefined());
+  expect(old(target.names)).toEqual(["old 3"]);
 });
 
 it("a backup with a time in the future is reported, because it keeps all later ones", async () => {

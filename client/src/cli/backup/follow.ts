@@ -7,10 +7,9 @@ import { messageFrom } from "../exit-codes.ts";
 import { BackupError, MissingKeyError, WrongKeyError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
-import { isIntact } from "./is-intact.ts";
 import { openBackup } from "./open-backup.ts";
-import { futureWarning, keptSince, outdated } from "./outdated.ts";
 import { backupsOf, isFurther, newestChains } from "./plan-restore.ts";
+import { notDeleted, Pruner } from "./pruner.ts";
 import { StallTimer } from "./stall-timer.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
@@ -18,7 +17,7 @@ import type { BackupTarget } from "./targets/target.types.ts";
 export interface FollowOptions extends Omit<CreateOptions, "after" | "earlier" | "answered"> {
   readonly everyMs: number;
   readonly fullEveryMs: number;
-  /** How often the target is listed, to notice that somebody has deleted backups. */
+  /** How often the target is listed, to notice that somebody has deleted backups, and a failed deletion is repeated. */
   readonly checkEveryMs: number;
   /** An attempt that makes no progress for this long is reported as a problem. */
   readonly stallMs: number;
@@ -72,16 +71,23 @@ export class Follower {
   /** When each kind of failure was reported. Increments and full copies may fail in turn for different reasons. */
   readonly #reportedMs = new Map<string, number>();
   readonly #stall: StallTimer;
+  readonly #pruner: Pruner;
   #isWaitingForCopy = false;
 
   constructor(client: Client, target: BackupTarget, options: FollowOptions) {
     this.#client = client;
     this.#target = target;
-    const { state, stallMs, say, progress } = options;
+    const { state, stallMs, keepMs, say, progress } = options;
     const problem = `the backup has made no progress for ${stallMs / 1000} s: check that ${target.name} answers`;
     this.#stall = new StallTimer(stallMs, (isStalled) => {
       state.stallProblem = isStalled ? problem : undefined;
       if (isStalled) say(problem);
+    });
+    this.#pruner = new Pruner(target, {
+      keepMs,
+      state,
+      say: (line) => this.#sayRarely(line),
+      progress: () => this.#stall.progressed(),
     });
     target.onSent = () => this.#stall.progressed();
     this.#options = {
@@ -138,6 +144,7 @@ export class Follower {
       await this.#check().catch((error: unknown) =>
         say(`the backups were not checked: ${messageFrom(error)}`),
       );
+      if (await this.#pruner.retryDeletion()) await this.#prune();
       this.#checkDueMs = performance.now() + checkEveryMs;
     }
     if (this.#hasGap || performance.now() >= this.#copyDueMs) await this.#copy();
@@ -227,7 +234,7 @@ export class Follower {
     const { options, reached } = this.#attempt(undefined);
     const copy = await createBackup(this.#client, this.#target, options).catch(async (error: unknown) => {
       // The target may be full of backups that are no longer kept. Only the first error is reported.
-      await this.#tidy().catch(() => {});
+      await this.#pruner.prune(this.#last?.clusterId).catch(() => {});
       throw error;
     });
     state.copied();
@@ -242,10 +249,7 @@ export class Follower {
       reached(copy, copy.timeMs);
     }
     await this.#options.created(copy);
-    await this.#tidy().catch((error: unknown) => {
-      if (!this.#options.signal.aborted)
-        this.#options.say(`old backups were not deleted: ${messageFrom(error)}`);
-    });
+    await this.#prune();
   }
 
   /** Undefined if only a full copy can follow. */
@@ -283,27 +287,10 @@ export class Follower {
     }
   }
 
-  /** Deletes what is no longer kept of this cluster. Others that write to the same place may keep theirs for longer. */
-  async #tidy(): Promise<void> {
-    const { keepMs, state } = this.#options;
-    const entries = await this.#target.list();
-    // A volume that is not mounted looks empty, and its backups are there again when it is back.
-    if (entries.length === 0) return;
-    state.listed(entries);
-    if (keepMs === undefined) return;
-    const own = entries.filter(({ clusterId }) => clusterId === this.#last?.clusterId);
-    const warning = futureWarning(own);
-    if (warning !== undefined) this.#sayRarely(warning);
-    const check = { say: (line: string) => this.#sayRarely(line), progress: () => this.#stall.progressed() };
-    const isUsable = (copy: BackupEntry) => isIntact(this.#target, copy, check);
-    const leaving = [...(await outdated(own, keptSince(own, keepMs), isUsable))];
-    const left = new Set(entries);
-    for (const entry of leaving.reverse()) {
-      await this.#target.delete(entry.name);
-      left.delete(entry);
-      this.#stall.progressed();
-    }
-    state.listed([...left]);
+  async #prune(): Promise<void> {
+    await this.#pruner.prune(this.#last?.clusterId).catch((error: unknown) => {
+      if (!this.#options.signal.aborted) this.#options.say(notDeleted(error));
+    });
   }
 
   #report(error: unknown, what: Task): void {

@@ -1,0 +1,77 @@
+import { messageFrom } from "../exit-codes.ts";
+import type { FollowState } from "./follow-state.ts";
+import { isIntact } from "./is-intact.ts";
+import { futureWarning, keptSince, outdated } from "./outdated.ts";
+import type { BackupEntry } from "./targets/backup-name.ts";
+import type { BackupTarget } from "./targets/target.types.ts";
+
+interface PrunerOptions {
+  /** Undefined: nothing is deleted. */
+  readonly keepMs: number | undefined;
+  readonly state: FollowState;
+  readonly say: (line: string) => void;
+  readonly progress: () => void;
+}
+
+/** Deletes the backups that `--follow` no longer keeps. A failed deletion is a problem, because the backups then grow without a limit. */
+export class Pruner {
+  readonly #target: BackupTarget;
+  readonly #options: PrunerOptions;
+  /** The name of the backup whose deletion has failed. */
+  #undeleted: string | undefined;
+
+  constructor(target: BackupTarget, options: PrunerOptions) {
+    this.#target = target;
+    this.#options = options;
+  }
+
+  /** Deletes only backups of this cluster. Others that write to the same place may keep theirs for longer. */
+  async prune(clusterId: string | undefined): Promise<void> {
+    const { keepMs, state, say, progress } = this.#options;
+    const entries = await this.#target.list();
+    // A volume that is not mounted looks empty, and its backups are there again when it is back.
+    if (entries.length === 0) return;
+    state.listed(entries);
+    if (keepMs === undefined) return;
+    const own = entries.filter((entry) => entry.clusterId === clusterId);
+    const warning = futureWarning(own);
+    if (warning !== undefined) say(warning);
+    const isUsable = (copy: BackupEntry) => isIntact(this.#target, copy, this.#options);
+    const leaving = [...(await outdated(own, keptSince(own, keepMs), isUsable))];
+    const left = new Set(entries);
+    for (const entry of leaving.reverse()) {
+      await this.#delete(entry.name);
+      left.delete(entry);
+      progress();
+    }
+    this.#undeleted = undefined;
+    state.deleteProblem = undefined;
+    state.listed([...left]);
+  }
+
+  /**
+   * Repeats the failed deletion, if there is one, and returns whether it has succeeded now. This is one request, whereas `prune`
+   * reads a full copy.
+   */
+  async retryDeletion(): Promise<boolean> {
+    if (this.#undeleted === undefined) return false;
+    return this.#delete(this.#undeleted).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  async #delete(name: string): Promise<void> {
+    try {
+      await this.#target.delete(name);
+    } catch (error) {
+      this.#undeleted = name;
+      this.#options.state.deleteProblem = notDeleted(error);
+      throw error;
+    }
+  }
+}
+
+export function notDeleted(error: unknown): string {
+  return `old backups were not deleted: ${messageFrom(error)}`;
+}
