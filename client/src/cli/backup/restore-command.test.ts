@@ -222,7 +222,7 @@ test.each([
   ],
   ["member/snap/db", "member", "the files of an etcd"],
   ["member/snap/db", "member/snap", "the files of an etcd"],
-  ["monday.db", "", "monday.db looks like a snapshot of etcd. Give the path of the snapshot"],
+  ["monday.db", "", "monday.db looks like a snapshot of etcd. Restore a snapshot by its own path"],
 ])(
   "a restore says what to do with a folder that has %s of an etcd (given: '%s')",
   async (file, given, advice) => {

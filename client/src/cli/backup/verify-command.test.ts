@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
@@ -107,6 +107,22 @@ test.each(["list", "verify"])(
     expect(other.stderr).toContain("monday.bak is not a backup of rstore");
   },
 );
+
+test.each([
+  ["verify", "", "has no backup, but the files of an etcd. Save a snapshot of the running etcd"],
+  ["verify", "saved", "monday.db looks like a snapshot of etcd. Restore a snapshot by its own path"],
+  ["verify", "saved/monday.db", "To check a snapshot of etcd, restore it into an empty folder"],
+  ["list", "saved/monday.db", "monday.db is not a backup of rstore. It looks like a database of etcd"],
+])("backup %s says what to do with the files of an etcd (given: '%s')", async (command, given, advice) => {
+  const { folder } = emptyTarget();
+  const header = Buffer.alloc(24);
+  header.writeUInt32LE(0xed0cdaed, 16);
+  for (const name of ["member/snap", "saved"]) mkdirSync(join(folder, name), { recursive: true });
+  for (const name of ["member/snap/db", "saved/monday.db"]) writeFileSync(join(folder, name), header);
+  const run = await runCli(["backup", command, join(folder, given)]);
+  expect(run.code).toBe(1);
+  expect(run.stderr).toContain(advice);
+});
 
 test.each(["backup list", "backup verify", "restore"])(
   "%s refuses a pipe, since a backup is read more than once",

@@ -32,6 +32,10 @@ export async function verifyBackups(
   const target = await openTarget(context.io, place);
   const key = readEncryptionKey(context.io, flags.encryptionKeyFile);
   const all = await listEntries(context, target);
+  if (all.length === 0 && !place.startsWith("s3://")) {
+    const { refuseEtcdFolder } = await import("./etcd/refuse-etcd-folder.ts");
+    await refuseEtcdFolder(target.name);
+  }
   const entries = backupsOf(all, flags.cluster);
   const plan = planRestore(all, target.name, { clusterId: flags.cluster });
   const progress = new ByteProgress(context.io, "verifying", sizeOf(entries));

@@ -19,7 +19,7 @@ export async function refuseEtcdFolder(folder: string): Promise<void> {
   for (const name of names.sort().slice(0, FILES_READ)) {
     if (!(await isDatabaseFile(join(folder, name)))) continue;
     throw new BackupError(
-      `${folder} has no backup, but ${name} looks like a snapshot of etcd. Give the path of the snapshot that you want to restore, not its folder`,
+      `${folder} has no backup, but ${name} looks like a snapshot of etcd. Restore a snapshot by its own path, not by its folder: \`rstore restore FILE --data-dir FOLDER\``,
     );
   }
 }

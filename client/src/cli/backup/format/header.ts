@@ -55,9 +55,12 @@ export function encodeHeader(header: BackupHeader): Buffer {
   return bytes;
 }
 
-/** Returns the advice to unpack a tar archive or a compressed file, or an empty string. Backup tools often pack etcd's snapshots. */
-async function adviceToUnpack(start: Buffer, source: ByteSource): Promise<string> {
+/** Returns advice for a file of another known format, or an empty string. Backup tools often pack etcd's snapshots. */
+async function adviceForFormat(start: Buffer, source: ByteSource): Promise<string> {
   const format = fileFormatOf(Buffer.concat([start, await source.take(FORMAT_MAX_BYTES - start.length)]));
+  if (format === "etcd-snapshot") {
+    return ". It looks like a database of etcd. To check a snapshot of etcd, restore it into an empty folder: `rstore restore FILE --data-dir FOLDER`";
+  }
   return format === "tar" || format === "compressed" ? `. It ${unpackAdvice[format]}` : "";
 }
 
@@ -69,7 +72,7 @@ export async function readHeader(
   const begins = fixed.subarray(0, MAGIC.length);
   if (fixed.length === 0) throw new BackupError(`${name} is empty`);
   if (!begins.equals(MAGIC.subarray(0, begins.length))) {
-    throw new BackupError(`${name} is not a backup of rstore${await adviceToUnpack(fixed, source)}`);
+    throw new BackupError(`${name} is not a backup of rstore${await adviceForFormat(fixed, source)}`);
   }
   if (fixed.length < FIXED_BYTES) throw new BackupError(`${name} is cut off in its header`);
   const version = fixed.readUInt32BE(MAGIC.length);
