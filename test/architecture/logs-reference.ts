@@ -54,9 +54,9 @@ level warn.
 
 With \`--trace-endpoint\` (\`spec.tracing\` on Kubernetes) a replica sends traces by OTLP over HTTP. Headers for the
 collector come from the environment variable \`OTEL_EXPORTER_OTLP_HEADERS\`. On Kubernetes they can't be set, so use a
-collector in the cluster. Requests and responses contain the trace context in the header \`traceparent\` of W3C Trace
+collector in the cluster. A request carries its trace context in the header \`traceparent\` of W3C Trace
 Context. If a request has this header, its caller decides whether it is traced. \`--trace-sample-ratio\` applies to all other
-requests.
+requests. Responses don't have the header. The client library sends no \`tracestate\`, and replicas ignore it.
 
 Give the whole URL, such as \`http://collector:4318/v1/traces\`. Write headers as \`NAME=VALUE,NAME=VALUE\`. For a collector with a
 private authority, name its file in \`OTEL_EXPORTER_OTLP_CERTIFICATE\`. The service is always named \`rstore\`:
