@@ -1,7 +1,7 @@
 import type { BootstrapStatus } from "../api/v1alpha1/types.ts";
 import { explainRejected, explainStuck, explainUnreachableNodes } from "./explain-stuck.ts";
 import { isLeaderless, LEADERLESS_GRACE_SECONDS, planLeaderlessRestart } from "./leaderless-restart.ts";
-import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
+import { type Finding, type Outcome, progress, trouble, troubleWithAdvice } from "./outcome.ts";
 import { beginRestore, planRestore } from "./restore.ts";
 import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
@@ -134,8 +134,12 @@ function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: r
     const troubles = explainUnreachableNodes(view, [...asked.keys()]);
     return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`), ...troubles] };
   }
-  const message = `no slot has the disk of ${first}. A second cluster is never bootstrapped: restore the volume, or delete the resource and its claims to start again`;
-  return { steps, findings: [explainDamage(view) ?? trouble("BootstrapMemberLost", message)] };
+  const problem = `no slot has the disk of ${first}. A second cluster is never bootstrapped: `;
+  const lost = troubleWithAdvice("BootstrapMemberLost", problem, {
+    code: "first-member-lost",
+    text: "restore the volume, or delete the resource and its claims to start again",
+  });
+  return { steps, findings: [explainDamage(view) ?? lost] };
 }
 
 /** Takes the cluster id from the disks, if the resource was created again, or its status is lost or outdated. */
@@ -182,17 +186,16 @@ function explainNoLeader(view: View): readonly Finding[] {
     members.length === 0
       ? ""
       : "save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then ";
-  const advice = `restore the original volumes, or ${save}delete the resource and its claims`;
-  const what =
-    members.length === 0
-      ? `none belongs to a member of the cluster: ${advice}`
-      : `the members in ${describeSlots(view, members)} can't elect a leader`;
-  const lost =
-    members.length === 0 || others.length === 0
-      ? ""
-      : `; the disks in ${describeSlots(view, others)} belong to no member: if the majority was there, ${advice}`;
-  const message = `all disks were checked, and ${what}${lost}`;
-  return [trouble("NoQuorum", message)];
+  const text = `restore the original volumes, or ${save}delete the resource and its claims`;
+  const advice = { code: "no-leader", text } as const;
+  if (members.length === 0) {
+    const problem = "all disks were checked, and none belongs to a member of the cluster: ";
+    return [troubleWithAdvice("NoQuorum", problem, advice)];
+  }
+  const problem = `all disks were checked, and the members in ${describeSlots(view, members)} can't elect a leader`;
+  if (others.length === 0) return [trouble("NoQuorum", problem)];
+  const lost = `the disks in ${describeSlots(view, others)} belong to no member`;
+  return [troubleWithAdvice("NoQuorum", `${problem}; ${lost}: if the majority was there, `, advice)];
 }
 
 /** A damaged disk does not report its member, and may have the only data. */
@@ -201,6 +204,10 @@ function explainDamage(view: View): Finding | undefined {
     .filter(({ report }) => report.kind === "damaged")
     .map(({ index }) => index);
   if (damaged.length === 0) return undefined;
-  const message = `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)`;
-  return trouble("NoQuorum", message);
+  return troubleWithAdvice(
+    "NoQuorum",
+    `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. `,
+    { code: "keep-damaged-disks", text: "Keep the claims" },
+    " until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)",
+  );
 }

@@ -11,11 +11,27 @@ export interface Finding {
   readonly level: "progress" | "trouble" | "notice" | "hint";
   readonly reason: Reason;
   readonly message: string;
+  /** The part of `message` that applies only to Kubernetes. */
+  readonly advice?: Advice;
   /** The operator reconciles again soon, because no event reports the end of this state. Only for `PlanInput.findings`. */
   readonly isBrief?: boolean;
   /** A replica that restarts now may fail to start, so rolling changes wait. Read only from `PlanInput.findings`. */
   readonly endangersRestart?: boolean;
 }
+
+/** Steps on claims, pods or resources. Another platform replaces `text` with its own steps for `code`. */
+export interface Advice {
+  readonly code: AdviceCode;
+  readonly text: string;
+}
+
+export type AdviceCode =
+  | "majority-lost"
+  | "no-leader"
+  | "first-member-lost"
+  | "keep-damaged-disks"
+  | "choose-cluster"
+  | "enlarge-disk";
 
 export function progress(reason: Reason, message: string): Finding {
   return { level: "progress", reason, message };
@@ -23,6 +39,11 @@ export function progress(reason: Reason, message: string): Finding {
 
 export function trouble(reason: Reason, message: string): Finding {
   return { level: "trouble", reason, message };
+}
+
+/** A trouble whose message is `before`, the advice and `after`. */
+export function troubleWithAdvice(reason: Reason, before: string, advice: Advice, after = ""): Finding {
+  return { ...trouble(reason, before + advice.text + after), advice };
 }
 
 /** One disruptive step, with the latch that has to be written before it. */

@@ -5,7 +5,14 @@ import { explainUnreachableNodes } from "./explain-stuck.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
 import { isLastOfMajority } from "./membership.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, mergeOutcomes, type Outcome, progress, trouble } from "./outcome.ts";
+import {
+  type Finding,
+  mergeOutcomes,
+  type Outcome,
+  progress,
+  trouble,
+  troubleWithAdvice,
+} from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
@@ -149,9 +156,9 @@ function replaceDisk({ index: slot, claim, replica, ...rest }: Slot, reason: str
 /** Explains why there is no plan yet. */
 function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outcome {
   if (view.input.spec.recover === undefined || awaited.length + disks.length === 0) {
-    const advice =
+    const text =
       "Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again";
-    return { findings: [majorityLost(`${what}. ${advice}`)] };
+    return { findings: [troubleWithAdvice("MajorityLost", `${what}. `, { code: "majority-lost", text })] };
   }
   // The disk of such a member ends with its process, and may be the last copy of the data.
   const going = awaited.filter((slot) => slot.report.kind === "member" && isDataGoing(slot));

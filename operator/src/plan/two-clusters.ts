@@ -1,5 +1,5 @@
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble } from "./outcome.ts";
+import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { orderedSlots, type View } from "./view.ts";
 
@@ -14,21 +14,27 @@ export function explainTwoClusters(view: View, clusterIds: readonly string[]): F
     serving.length > 1
       ? " Clients can reach more than one of them, and may miss what they have written."
       : "";
-  const message = `the disks belong to different clusters: ${clusters}.${danger} ${advice(view, clusterIds)}`;
-  return trouble("TwoClusters", message);
+  return advise(view, clusterIds, `the disks belong to different clusters: ${clusters}.${danger} `);
 }
 
 /** A status can be older than the disks, as after a restore of the control plane. The other cluster then has the only data. */
-function advice(view: View, clusterIds: readonly string[]): string {
+function advise(view: View, clusterIds: readonly string[], problem: string): Finding {
+  const choose = (text: string): Finding =>
+    troubleWithAdvice("TwoClusters", problem, { code: "choose-cluster", text });
   const [only, ...more] = clusterIds.filter((id) => slotsOf(view, id).length > 0);
-  if (more.length > 0) return "Nothing is changed until the claims of all but one are removed";
+  if (more.length > 0) return choose("Nothing is changed until the claims of all but one are removed");
   const unread = orderedSlots(view)
     .filter(({ kept, report }) => kept && ["silent", "damaged"].includes(report.kind))
     .map(({ index }) => index);
   if (unread.length > 0) {
-    return `Nothing is changed. Cluster ${only} may have the only data, so keep its claims until you know the cluster of ${describeSlots(view, unread)}`;
+    return trouble(
+      "TwoClusters",
+      `${problem}Nothing is changed. Cluster ${only} may have the only data, so keep its claims until you know the cluster of ${describeSlots(view, unread)}`,
+    );
   }
-  return `Nothing is changed until the claims of this store's cluster are back. To go on with cluster ${only} instead, keep its claims: delete the resource with --cascade=orphan, and create it again`;
+  return choose(
+    `Nothing is changed until the claims of this store's cluster are back. To go on with cluster ${only} instead, keep its claims: delete the resource with --cascade=orphan, and create it again`,
+  );
 }
 
 function describeCluster(view: View, id: string): string {

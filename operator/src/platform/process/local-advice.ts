@@ -1,7 +1,6 @@
 import { shellWord } from "@rstore/proto/program/shell-word";
-import type { Reason } from "../../api/v1alpha1/reasons.ts";
 import type { Slot } from "../../plan/observation.ts";
-import type { Finding } from "../../plan/outcome.ts";
+import type { AdviceCode, Finding } from "../../plan/outcome.ts";
 import { hasLostStore } from "../../plan/view.ts";
 import { statusFilePath } from "./status-file.ts";
 import { localCommand } from "./store-folder.ts";
@@ -12,40 +11,21 @@ export interface AdviceContext {
   readonly dataDir: (slot: number) => string;
 }
 
-interface Replacement {
-  /** Matches the advice for Kubernetes at the end of a message. */
-  readonly pattern: RegExp;
-  readonly advice: (context: AdviceContext) => string;
-}
-
-const replacements: Partial<Record<Reason, Replacement>> = {
-  MajorityLost: {
-    pattern: /Restore the original volumes.*/,
-    advice: (context) => afterLostMajority("Put", context),
-  },
-  NoQuorum: {
-    pattern: /restore the original volumes.*/,
-    advice: (context) => afterLostMajority("put", context),
-  },
-  BootstrapMemberLost: {
-    pattern: /restore the volume.*/,
-    advice: ({ folder }) => `put its directory back. ${startOver(folder)}`,
-  },
-  TwoClusters: {
-    pattern: /Nothing is changed until the claims.*/,
-    advice: ({ folder }) =>
-      `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
-  },
-  DiskFull: { pattern: /raise spec\.storage\.size$/, advice: () => "enlarge the disk" },
+const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
+  "majority-lost": (context) => afterLostMajority("Put", context),
+  "no-leader": (context) => afterLostMajority("put", context),
+  "first-member-lost": ({ folder }) => `put its directory back. ${startOver(folder)}`,
+  "keep-damaged-disks": () => "Keep the directories",
+  "choose-cluster": ({ folder }) =>
+    `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
+  "enlarge-disk": () => "enlarge the disk",
 };
 
 /** The plan advises steps on claims, pods and resources. Replaces them with the steps for one machine. */
-export function withLocalAdvice(finding: Finding, context: AdviceContext): Finding {
-  const replacement = replacements[finding.reason];
-  if (replacement === undefined) return finding;
-  const message = finding.message
-    .replace(replacement.pattern, () => replacement.advice(context))
-    .replace("Keep the claims until", "Keep the directories until");
+export function withLocalAdvice({ advice, ...finding }: Finding, context: AdviceContext): Finding {
+  if (advice === undefined) return finding;
+  // A function, because `replace` interprets `$` in a string, and a path may contain one.
+  const message = finding.message.replace(advice.text, () => localAdvice[advice.code](context));
   return { ...finding, message };
 }
 
