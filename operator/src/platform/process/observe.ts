@@ -77,6 +77,7 @@ async function askAll(replicas: ReplicaSet, tls: CallerTls | undefined): Promise
         observeReplica(address, { name, peerUrl: address.peerUrl }),
         isReady(metricsUrl),
       ]);
+      if (observed.answer !== undefined) replicas.process(slot)?.noteAnswer();
       return [slot, { ...observed, address, ready }];
     }),
   );
@@ -103,7 +104,7 @@ function slotFrom(parts: ObserveParts, index: number, asked: Asked | undefined):
 type Process = NonNullable<ReturnType<ReplicaSet["process"]>>;
 
 function replicaFrom(process: Process, asked: Asked | undefined): Replica {
-  const waiting = process.waiting ?? (asked?.answer === undefined ? "Starting" : undefined);
+  const waiting = process.waiting ?? (process.hasAnswered ? undefined : "Starting");
   return {
     uid: process.uid,
     madeAt: process.madeAt,

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { execPath } from "node:process";
+import { execPath, kill } from "node:process";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { makeClaim } from "./claim.ts";
 import { ReplicaProcess, startProblem } from "./replica-process.ts";
@@ -149,4 +149,15 @@ test("a restart is retried while there are too few file descriptors for the pipe
 test("a start that fails at the limit of processes names that limit", () => {
   const error = Object.assign(new Error("spawn node EAGAIN"), { code: "EAGAIN" });
   expect(startProblem(error)).toContain("ulimit -u");
+});
+
+test("a replica that has answered is not starting any more, until it is started again", async () => {
+  const replica = start(`console.log(process.pid); ${forever}`);
+  await poll(() => lines.length).toBe(2);
+  expect(replica.hasAnswered).toBe(false);
+  replica.noteAnswer();
+  expect(replica.hasAnswered).toBe(true);
+  kill(Number(lines[0]), "SIGKILL");
+  await poll(() => lines.length).toBe(4);
+  expect(replica.hasAnswered).toBe(false);
 });

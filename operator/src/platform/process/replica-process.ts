@@ -62,6 +62,7 @@ export class ReplicaProcess {
   #restart: NodeJS.Timeout | undefined;
   #failures = 0;
   #stopping = false;
+  #hasAnswered = false;
   #damage: string | undefined;
   #waiting: WaitingReason | undefined = "Starting";
 
@@ -83,6 +84,15 @@ export class ReplicaProcess {
   /** Why the process does not run; undefined: it runs. */
   get waiting(): WaitingReason | undefined {
     return this.#waiting;
+  }
+
+  /** Whether the replica has answered since its last start. If it is silent later, it hangs and is not starting. */
+  get hasAnswered(): boolean {
+    return this.#hasAnswered;
+  }
+
+  noteAnswer(): void {
+    this.#hasAnswered = true;
   }
 
   /** Why the disk can't be used again. */
@@ -127,6 +137,7 @@ export class ReplicaProcess {
       return;
     }
     this.#waiting = undefined;
+    this.#hasAnswered = false;
     const startedMs = performance.now();
     const child = spawn(process.execPath, [launcher, ...this.#flags(), "--supervised"], {
       stdio: ["pipe", "pipe", "pipe"],
