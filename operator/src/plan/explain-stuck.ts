@@ -1,5 +1,5 @@
 import type { Slot } from "./observation.ts";
-import { type Finding, progress, trouble } from "./outcome.ts";
+import { type Finding, progress, trouble, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { isNodeThere, type View } from "./view.ts";
 
@@ -67,20 +67,20 @@ export function explainStart({ input }: View, slot: Slot): Finding {
  * undefined: there is none, or its node is the cause.
  */
 export function explainStuck({ input }: View, slot: Slot, name?: string): Finding | undefined {
-  const { report, index } = slot;
+  const { report, index, replica, warning } = slot;
   if (report.kind !== "silent" || input.now - report.since < STUCK_AFTER_SECONDS * 1_000) return undefined;
   if (!isNodeThere(slot)) return undefined;
   const namespace = input.namespace === undefined ? "" : ` --namespace ${input.namespace}`;
   const look = `see \`kubectl describe${namespace} pod${name === undefined ? "" : ` ${name}`}\``;
-  const what = describeStuck(slot, look);
-  if (what === undefined) return undefined;
-  return trouble("PodStuck", `the process of slot ${index} ${what}`);
-}
-
-function describeStuck({ replica, warning }: Slot, look: string): string | undefined {
-  if (replica === undefined) return "has not been created for ten minutes: see the events of the StatefulSet";
-  if (replica.deleting) return `has not ended for ten minutes: ${look}`;
+  const problem = `the process of slot ${index} has not`;
+  const inspect = (verb: string, text: string): Finding =>
+    troubleWithAdvice("PodStuck", `${problem} ${verb} for ten minutes: `, { code: "inspect-process", text });
+  if (replica === undefined) return inspect("been created", "see the events of the StatefulSet");
+  if (replica.deleting) return inspect("ended", look);
   if (replica.waiting !== "Starting") return undefined;
-  if (warning !== undefined) return `has not started for ten minutes: ${warning}`;
-  return `has not started for ten minutes: ${look}, or its log if it recovers a large disk. If its volume is lost, delete the claim and the pod`;
+  if (warning !== undefined) return trouble("PodStuck", `${problem} started for ten minutes: ${warning}`);
+  return inspect(
+    "started",
+    `${look}, or its log if it recovers a large disk. If its volume is lost, delete the claim and the pod`,
+  );
 }

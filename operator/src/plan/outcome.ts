@@ -31,6 +31,9 @@ export type AdviceCode =
   | "first-member-lost"
   | "keep-damaged-disks"
   | "choose-cluster"
+  | "keep-other-cluster"
+  | "keep-process"
+  | "inspect-process"
   | "enlarge-disk";
 
 export function progress(reason: Reason, message: string): Finding {

@@ -18,7 +18,7 @@ import {
 } from "./membership.ts";
 import { describeNoSuccessor } from "./missing-links.ts";
 import type { ConfiguredMember, Slot } from "./observation.ts";
-import { type Finding, mergeOutcomes, type Outcome, trouble } from "./outcome.ts";
+import { type Finding, mergeOutcomes, type Outcome, trouble, troubleWithAdvice } from "./outcome.ts";
 import { canLose, hasMajorityOfSize } from "./quorum-guard.ts";
 import { START_GRACE_SECONDS } from "./rolling-change.ts";
 import { describeWaiting } from "./slots.ts";
@@ -123,17 +123,14 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   if (replica === undefined || replica.deleting) return {};
   const problem = `the volume of slot ${slot.index} was deleted while in use`;
   const warning = `${problem}, and its data is lost when its pod ends`;
-  if (!canSpare(view, voter.id)) {
-    return {
-      findings: [trouble("QuorumAtRisk", `${warning}. Don't delete this pod: ${explainNoSpare(view)}`)],
-    };
-  }
+  const text = "its data is lost when its pod ends. Don't delete this pod";
+  const keepRunning = (after: string): Outcome => ({
+    findings: [troubleWithAdvice("QuorumAtRisk", `${problem}, and `, { code: "keep-process", text }, after)],
+  });
+  if (!canSpare(view, voter.id)) return keepRunning(`: ${explainNoSpare(view)}`);
   const isLeader = view.configuration?.leader === voter.id;
   const successors = successorsOf(view, voter.id);
-  if (isLeader && successors.length === 0) {
-    const message = `${warning}. Don't delete this pod until ${describeNoSuccessor(view)}`;
-    return { findings: [trouble("QuorumAtRisk", message)] };
-  }
+  if (isLeader && successors.length === 0) return keepRunning(` until ${describeNoSuccessor(view)}`);
   // Without a claim there is no volume that waiting could save.
   if (slot.claim !== undefined && !hasLastingCopy(view)) return { findings: [noLastingCopy(view)] };
   if (view.input.spec.replacementMode === "Manual") return { findings: [manual(warning)] };

@@ -1,5 +1,5 @@
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { orderedSlots, type View } from "./view.ts";
 
@@ -27,9 +27,11 @@ function advise(view: View, clusterIds: readonly string[], problem: string): Fin
     .filter(({ kept, report }) => kept && ["silent", "damaged"].includes(report.kind))
     .map(({ index }) => index);
   if (unread.length > 0) {
-    return trouble(
+    return troubleWithAdvice(
       "TwoClusters",
-      `${problem}Nothing is changed. Cluster ${only} may have the only data, so keep its claims until you know the cluster of ${describeSlots(view, unread)}`,
+      `${problem}Nothing is changed. Cluster ${only} may have the only data, so `,
+      { code: "keep-other-cluster", text: "keep its claims" },
+      ` until you know the cluster of ${describeSlots(view, unread)}`,
     );
   }
   return choose(

@@ -1,15 +1,18 @@
 import { expect, test } from "vitest";
 import { inputFromScenario, type Scenario } from "../../../testing/scenario.ts";
+import { troubleWithAdvice } from "../../plan/outcome.ts";
 import { plan } from "../../plan/plan.ts";
 import { withLocalAdvice } from "./local-advice.ts";
 
+const wordsOfKubernetes = /claim|volume|resource|pod|kubectl|spec\.storage/;
+
 /** The messages of the plan for slots that report `says`. */
-function adviceFor(says: readonly string[], scenario: Scenario): string {
+function adviceFor(says: readonly string[], scenario: Scenario, forbidden = wordsOfKubernetes): string {
   const slots = says.map((text) => ({ says: text }));
   const input = inputFromScenario({ spec: { replicas: says.length }, slots, ...scenario });
   const context = { folder: "/s", slots: input.slots, dataDir: (slot: number) => `/s/replica-${slot}` };
   const messages = plan(input).findings.map((finding) => withLocalAdvice(finding, context).message);
-  expect(messages.join("\n")).not.toMatch(/claim|volume|resource|pod|spec\.storage/);
+  expect(messages.join("\n")).not.toMatch(forbidden);
   return messages.join("\n");
 }
 
@@ -73,4 +76,29 @@ test("the advice for a full disk does not name the size of a volume", () => {
   expect(advice).toContain(
     "`rstore compact REVISION`), remove other files from the disk, or enlarge the disk",
   );
+});
+
+test("the advice for two clusters keeps the directories while one can't be read", () => {
+  expect(adviceFor(["foreign x", "silent 30", "blank c"], withVoters("abc"))).toContain(
+    "so keep its directories until you know the cluster of slot 1",
+  );
+});
+
+test("the advice for a process that does not start names its log", () => {
+  const slots = [{ says: "member a" }, { says: "member b" }, { says: "silent 700", replica: "Starting" }];
+  const advice = adviceFor(["", "", ""], { slots, configuration: { voters: "a b c", leader: "a" } });
+  expect(advice).toContain("slot 2 has not started for ten minutes: see its log");
+});
+
+test("the advice for a directory that was deleted in use warns against stopping the store", () => {
+  const slots = [{ says: "lost-directory a", claim: "none" }];
+  expect(adviceFor([""], { slots, configuration: { voters: "a", leader: "a" } }, /pod/)).toContain(
+    "its data is lost when its process ends. Don't stop the store: raise spec.replicas to 3",
+  );
+});
+
+test("a folder whose name has a pattern of `replace` appears unchanged in the advice", () => {
+  const finding = troubleWithAdvice("TwoClusters", "", { code: "choose-cluster", text: "advice" });
+  const { message } = withLocalAdvice(finding, { folder: "/a$&b", slots: [], dataDir: String });
+  expect(message).toContain("/a$&b/status.json");
 });

@@ -18,6 +18,9 @@ const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
   "keep-damaged-disks": () => "Keep the directories",
   "choose-cluster": ({ folder }) =>
     `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
+  "keep-other-cluster": () => "keep its directories",
+  "keep-process": () => "its data is lost when its process ends. Don't stop the store",
+  "inspect-process": () => "see its log",
   "enlarge-disk": () => "enlarge the disk",
 };
 
