@@ -1,3 +1,4 @@
+import { strictEqual } from "node:assert";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -16,7 +17,8 @@ for (const name of globSync("*.txt", { cwd: folder }).sort()) {
     const golden = readFileSync(path, "utf8");
     const actual = replay(golden);
     if (isUpdate) writeFileSync(path, actual);
-    else expect(actual, "if the difference is intended, UPDATE_TRANSCRIPTS=1 writes it").toBe(golden);
+    // `expect` would print both files in one line before their difference.
+    else strictEqual(actual, golden, "if the difference is intended, UPDATE_TRANSCRIPTS=1 writes it");
   });
 }
 
