@@ -430,6 +430,14 @@ describe("a lease", () => {
     });
   });
 
+  test("that was renewed leaves no due time when it is revoked (etcd#16035)", () => {
+    const member = new TestMember();
+    member.apply({ type: "lease-grant", lease: 5n, ttlMs: 1000 });
+    member.apply({ type: "lease-renew", lease: 5n }, 900);
+    member.apply({ type: "lease-revoke", lease: 5n }, 950);
+    expect(member.applier.operations.due.next(5000, 10)).toEqual([]);
+  });
+
   test("does not delete a key that was put again with another lease", () => {
     const member = new TestMember();
     for (const lease of [5n, 6n]) {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { encodeConfiguration } from "./confchange/codec.ts";
 import { describeMessage } from "./describe.ts";
 import { configuration, entry, SoloMember } from "./solo-member.ts";
 import type { InstallSnapshot } from "./types.ts";
@@ -118,4 +119,16 @@ test("the configuration of the snapshot replaces those of the log", () => {
   expect(solo.node.status()).toMatchObject({ configuration: inForce, committedConfiguration: inForce });
   solo.node.campaign();
   expect(solo.node.status().role).toBe("follower");
+});
+
+test("a snapshot replaces an uncommitted configuration with a higher index than its own (openraft#1808)", () => {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  const data = encodeConfiguration(configuration([1n, 2n, 3n], [4n]));
+  solo.append(3n, 1n, [1n, 1n], [{ index: 2n, term: 1n, type: "configuration", data }]);
+  solo.drain();
+  expect(solo.node.configuration.index).toBe(2n);
+  const message = installSnapshot(10n, 2n);
+  solo.node.step(message);
+  solo.drain();
+  expect(solo.node.configuration).toEqual(message.snapshot.configuration);
 });

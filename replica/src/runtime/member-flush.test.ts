@@ -1,7 +1,8 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { AccessChange } from "../apply/access-change.ts";
 import type { WriteOperation } from "../apply/operation.ts";
 import { OVERLAY_MAX_BYTES } from "../mvcc/limits.ts";
+import type { ReceivedSnapshot } from "../storage/types.ts";
 import type { DiskWatch } from "./disk-watch.ts";
 import { limits } from "./limits.ts";
 import { anyPut, healthyDisk, openLoneMember, soon } from "./lone-member-harness.ts";
@@ -94,6 +95,22 @@ test("nothing is written to a store that is being replaced, although history is 
   } finally {
     await close();
   }
+});
+
+test("applied changes are flushed before a snapshot replaces the store, so that none reaches the new one (A15)", async () => {
+  const { member, directory, close } = await openLoneMember({ config: { flushIntervalMs: hourMs } });
+  onTestFinished(close);
+  const { machine, snapshots } = member;
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  expect(machine.durableAppliedIndex).toBeLessThan(machine.appliedIndex);
+  vi.spyOn(snapshots.receiver, "take").mockReturnValue({} as ReceivedSnapshot);
+  let unflushed: bigint | undefined;
+  vi.spyOn(directory, "install").mockImplementation(async () => {
+    unflushed = machine.appliedIndex - machine.durableAppliedIndex;
+  });
+  const snapshot = { index: 100n, term: 5n, configuration: member.node.configuration };
+  await snapshots.install(snapshot, Promise.resolve(), () => {});
+  expect(unflushed).toBe(0n);
 });
 
 test("a role that 180,000 users have is deleted while many other changes wait for a flush", async () => {

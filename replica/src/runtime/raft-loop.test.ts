@@ -274,3 +274,52 @@ describe("RaftLoop", () => {
     expect(three.durableWhenSent).toBe(entry.index);
   });
 });
+
+describe("RaftLoop, after the installation of a snapshot,", () => {
+  const address = { from: 2n, to: 1n, term: 3n };
+
+  /** Installs a snapshot at index 9, and commits the entry after it. */
+  async function install(harness: LoopHarness): Promise<void> {
+    const configuration = { index: 8n, configuration: { ...empty, voters: ids } };
+    const entries = [{ term: 3n, index: 10n, type: "normal", data: Buffer.from("x") } as const];
+    harness.loop.receive([
+      { type: "InstallSnapshot", ...address, snapshot: { index: 9n, term: 3n, configuration } },
+      { type: "AppendEntries", ...address, previousIndex: 9n, previousTerm: 3n, entries, commit: 10n },
+    ]);
+    await harness.clock.settle();
+    harness.appliesLeft = Number.POSITIVE_INFINITY;
+    harness.installs[0]!.finish();
+    await harness.clock.settle();
+    while (harness.appends.length > 0) await harness.disk();
+  }
+
+  test("does not apply waiting entries that the snapshot covers (rqlite#2759)", async () => {
+    const three = new LoopHarness(ids);
+    three.appliesLeft = 0;
+    const entries = [{ term: 3n, index: 2n, type: "normal", data: Buffer.from("x") } as const];
+    three.loop.receive([
+      { type: "AppendEntries", ...address, previousIndex: 1n, previousTerm: 1n, entries, commit: 2n },
+    ]);
+    await three.clock.settle();
+    await three.disk();
+    await install(three);
+    expect(three.applied.map(({ index }) => index)).toEqual([10n]);
+  });
+
+  test("fails the writes that it proposed as leader and that the snapshot covers (openraft#1762)", async () => {
+    const three = new LoopHarness(ids);
+    await three.elect();
+    for (const type of ["PreVoteResponse", "RequestVoteResponse"] as const) {
+      three.loop.receive([{ type, from: 2n, to: 1n, term: 2n, granted: true }]);
+      await three.clock.settle();
+      while (three.appends.length > 0) await three.disk();
+    }
+    const failed = vi.fn();
+    three.queue.add([put()], { deadlineMs: 1000 }).catch(failed);
+    three.loop.schedule();
+    await three.clock.settle();
+    await three.disk();
+    await install(three);
+    expect(failed.mock.calls).toMatchObject([[{ outcome: "unknown" }]]);
+  });
+});

@@ -14,7 +14,8 @@ const watchConfig = { watchesMax: 100, watchesPerStreamMax: 10, watchProgressInt
 /** A watch desk with a store in memory and a clock that the test controls. */
 export class DeskHarness {
   readonly clock = new ManualClock();
-  readonly store = new Store(new MemoryBackend());
+  /** A test may replace it, as the installation of a snapshot does. */
+  store = new Store(new MemoryBackend());
   readonly failures: unknown[] = [];
   readonly desk: WatchDesk;
   isLongCutOff = false;
@@ -27,7 +28,7 @@ export class DeskHarness {
       config: watchConfig,
       limits: { ...limits, ...changedLimits },
       metrics: noMetrics,
-      machine: { store: this.store },
+      machine: this,
       isLongCutOff: () => this.isLongCutOff,
       isFarBehind: () => this.isFarBehind,
       isDiskStalled: () => this.isDiskStalled,

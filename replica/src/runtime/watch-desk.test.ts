@@ -1,4 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { Store } from "../mvcc/store.ts";
+import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
 import { anyPut, openLoneMember, soon } from "./lone-member-harness.ts";
 import { ReplicaError, type WatchRequest } from "./replica-api.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
@@ -55,6 +57,16 @@ test("a watch gets nothing before its start, not even progress (D5)", async () =
   await harness.put();
   await harness.put();
   expect(outputs).toEqual(["1 from 4", "1: 4=k"]);
+});
+
+test("a watch continues in the store that a snapshot has installed (consul#18636)", async () => {
+  const outputs = collect(harness.desk.open(request()));
+  await harness.put("a");
+  harness.store = new Store(new MemoryBackend());
+  for (const key of ["a", "b"]) harness.store.put({ ...anyPut(), key: Buffer.from(key) });
+  await harness.turn();
+  await harness.put("c");
+  expect(outputs).toEqual(["1 from 2", "1: 2=a", "1: 3=b", "1: 4=c"]);
 });
 
 test("a member without watches does no work for them and has no timers", async () => {
