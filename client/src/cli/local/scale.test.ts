@@ -1,9 +1,10 @@
 import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { StoredResource } from "@rstore/operator/local";
 import { announced } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test } from "vitest";
-import { scale } from "./scale.ts";
+import { progressOf, scale } from "./scale.ts";
 
 const io = { stdin: process.stdin, stdout: process.stdout, stderr: process.stderr, env: {}, cwd: "/" };
 const noFullDevice = !existsSync("/dev/full") && "there is no /dev/full: run this test on Linux";
@@ -17,4 +18,11 @@ test.skipIf(announced(noFullDevice))("scale names the folder whose disk is full"
   await expect(scale(5, { data, waitMs: 0, onProgress: () => {} }, io)).rejects.toMatchObject({
     message: `${data} has no room left on its disk: free some space`,
   });
+});
+
+test("the progress has a message once, although a replacement is in two conditions", () => {
+  const message = "replace a by b (slot 0)";
+  const conditions = ["Progressing", "Degraded"].map((type) => ({ type, status: "True", message }));
+  const resource = { metadata: { generation: 2 }, status: { observedGeneration: 2, conditions } };
+  expect(progressOf(resource as unknown as StoredResource)).toBe(message);
 });

@@ -100,12 +100,12 @@ function progressLine(resource: StoredResource | undefined, replicas: number): s
   return resource.spec.replicas === replicas ? progressOf(resource) || whyNotObserved(resource) : "";
 }
 
-function progressOf({ status, metadata }: StoredResource): string {
+export function progressOf({ status, metadata }: StoredResource): string {
   if (status.observedGeneration !== metadata.generation) return "";
   const shown = (status.conditions ?? []).filter(
     ({ type, status: is }) => type !== "Available" && is === "True",
   );
-  return shown.map(({ message }) => message).join("; ");
+  return [...new Set(shown.map(({ message }) => message))].join("; ");
 }
 
 function whyNotObserved({ status, metadata }: StoredResource): string {
