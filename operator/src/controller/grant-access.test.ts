@@ -111,6 +111,15 @@ it("asks the leader for the changes, and publishes the authority in the namespac
   expect(published.metadata?.ownerReferences).toBeUndefined();
 });
 
+it("tells Argo CD not to prune the ConfigMap in the namespace of a client", async () => {
+  await grant(0);
+  const { metadata } = client.objects.get("ConfigMap web/rstore-ca.demo.shop") as V1ConfigMap;
+  expect(metadata?.annotations).toEqual({
+    "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+    "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+  });
+});
+
 it("asks a member that follows the leader if the operator can't reach the leader", async () => {
   await grant(0, { leader: "b", isLeaderSilent: true, active: false });
   expect(changes).toEqual([]);

@@ -3,6 +3,7 @@ import { splitCertificates } from "../../certificates/store-certificates.ts";
 import type { V1ConfigMap } from "../../kube/objects.ts";
 import { NameTakenError } from "../step-outdated-error.ts";
 import { type KeepParts, secretKeys } from "./keep-certificates.ts";
+import { claimAnnotations } from "./keep-claims.ts";
 import { names, objectLabels, ownerReference, ports, serviceHost } from "./names.ts";
 import { hasOwner, obstacleFrom } from "./ownership.ts";
 import { assertMayTakeOver } from "./take-over.ts";
@@ -38,7 +39,8 @@ export async function publishAuthority(
       name,
       namespace,
       labels: objectLabels(store),
-      ...(mayBeOwned && { ownerReferences: [ownerReference(store)] }),
+      // Argo CD would prune a ConfigMap without an owner, as it would a claim.
+      ...(mayBeOwned ? { ownerReferences: [ownerReference(store)] } : { annotations: claimAnnotations }),
       ...(found !== undefined && { uid: uid!, resourceVersion: resourceVersion! }),
     },
     data,
