@@ -1,5 +1,6 @@
 import { timestampFromMilliseconds } from "../src/api/v1alpha1/timestamp.ts";
 import type { ReplicatedStoreStatus } from "../src/api/v1alpha1/types.ts";
+import { reportedProblems } from "../src/member/reported-problems.ts";
 import type {
   Budget,
   Claim,
@@ -43,6 +44,8 @@ export interface SlotScenario {
   readonly says?: string;
   /** The voters to which the member has no connection. */
   readonly disconnected?: string;
+  /** The problems in the status of a member. */
+  readonly problems?: readonly string[];
   readonly kept?: boolean;
   /** `none`, `deleting`, `lost`, `unbound`, or a uid. A `local` one can't be attached elsewhere. */
   readonly claim?: string;
@@ -176,7 +179,9 @@ interface Defaults {
 
 function slotFrom(slot: SlotScenario, index: number, defaults: Defaults): Slot {
   const links = slot.disconnected === undefined ? {} : { disconnectedVoters: words(slot.disconnected) };
-  const report = { ...reportFrom(slot.says ?? "silent 1", defaults.nowSeconds), ...links };
+  const said = reportFrom(slot.says ?? "silent 1", defaults.nowSeconds);
+  const problems = reportedProblems({ problems: slot.problems ?? [], storeBytesUsed: 0, storeBytesQuota: 0 });
+  const report = said.kind === "member" ? { ...said, ...links, ...problems } : said;
   const claim = claimFrom(slot, index, defaults.nowSeconds);
   const { made } = slot;
   const madeAt = made === undefined ? {} : { madeAt: (defaults.nowSeconds - made) * 1_000 };

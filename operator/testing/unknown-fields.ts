@@ -37,6 +37,7 @@ const spec: Fields<PlanSpec> = {
 const slot: Fields<SlotScenario> = {
   says: true,
   disconnected: true,
+  problems: true,
   kept: true,
   claim: true,
   deleted: true,

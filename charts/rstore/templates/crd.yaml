@@ -1536,6 +1536,11 @@ spec:
                   required:
                     - clusterId
                     - memberId
+                foreignClaims:
+                  description: UIDs of claims that had data of another cluster when their replica last answered. The operator deletes them only in a recovery that a person has confirmed.
+                  type: array
+                  items:
+                    type: string
                 restore:
                   type: object
                   properties:

@@ -2,7 +2,6 @@ import type { ListMembersResponse } from "@rstore/proto/rstore/v1/cluster";
 import { MemberKind as WireKind } from "@rstore/proto/rstore/v1/cluster";
 import { Role, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import { formatId } from "@rstore/proto/words/ids";
-import { problemPhrases } from "@rstore/proto/words/problems";
 import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { ReplicatedStoreStatus } from "../api/v1alpha1/types.ts";
@@ -11,6 +10,7 @@ import { hasCaughtUp, type Progress } from "./has-caught-up.ts";
 import { idToWire } from "./member-id.ts";
 import { type ReplicaAddress, ReplicaClient, type TargetMember } from "./replica-client.ts";
 import { ReplicaCallError } from "./replica-error.ts";
+import { reportedProblems } from "./reported-problems.ts";
 
 /** The report of a replica that answers. */
 export type Answer = Exclude<Report, { readonly kind: "silent" | "damaged" }>;
@@ -59,23 +59,12 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const leaderless = status === undefined || status.header?.leaderId === 0n;
   const { incarnation } = identity;
   const refused = status?.diskRefused === true;
-  const full = fullnessOf(status);
   const logEnd = logEndOf(status);
   const answer = { kind: "member", memberId, clusterId, incarnation, leaderless, refused } as const;
   const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
   const links = disconnectedVoters.length > 0 && { disconnectedVoters };
-  const directory = directoryProblemOf(status);
-  const lacksSnapshotRoom = snapshotProblemOf(status);
-  const disk = {
-    ...(full && { full }),
-    ...(lacksSnapshotRoom && { lacksSnapshotRoom }),
-    ...(hasProblem(status, "noInodes") && { isOutOfInodes: true }),
-    ...(isDiskStalled(status) && { isDiskStalled: true }),
-    ...(hasProblem(status, "commitStalled") && { isCommitStalled: true }),
-    ...(directory && { directory }),
-    ...(hasProblem(status, "storeLost") && { isStoreLost: true }),
-  };
-  return { answer: { ...answer, ...disk, ...(logEnd && { logEnd }), ...links }, status };
+  const problems = status && reportedProblems(status);
+  return { answer: { ...answer, ...problems, ...(logEnd && { logEnd }), ...links }, status };
 }
 
 /** Only without a leader is it sure that the log does not grow. */
@@ -85,33 +74,6 @@ function logEndOf(status: StatusResponse | undefined): LogEnd | undefined {
   const lastWriteTime =
     lastWriteMs === 0n ? {} : { lastWriteTime: timestampFromMilliseconds(Number(lastWriteMs)) };
   return { lastTerm: Number(lastTerm), lastIndex: Number(lastIndex), ...lastWriteTime };
-}
-
-/** A full disk is reported as a problem. The replica alone knows its limit, which depends on the disk's size. */
-function fullnessOf(status: StatusResponse | undefined): "quota" | "disk" | undefined {
-  if (status === undefined) return undefined;
-  if (hasProblem(status, "diskAlmostFull")) return "disk";
-  const { storeBytesQuota, storeBytesUsed } = status;
-  return storeBytesQuota > 0n && storeBytesUsed >= storeBytesQuota ? "quota" : undefined;
-}
-
-function snapshotProblemOf(status: StatusResponse | undefined): "create" | "receive" | undefined {
-  if (hasProblem(status, "noRoomToCreateSnapshot")) return "create";
-  return hasProblem(status, "noRoomToReceiveSnapshot") ? "receive" : undefined;
-}
-
-/** A stalled disk is reported as a problem, too. */
-function isDiskStalled(status: StatusResponse | undefined): boolean {
-  return hasProblem(status, "diskStalled");
-}
-
-function directoryProblemOf(status: StatusResponse | undefined): "lost" | "denied" | undefined {
-  if (hasProblem(status, "directoryLost")) return "lost";
-  return hasProblem(status, "directoryDenied") ? "denied" : undefined;
-}
-
-function hasProblem(status: StatusResponse | undefined, kind: keyof typeof problemPhrases): boolean {
-  return status?.problems.some((problem) => problem.includes(problemPhrases[kind])) === true;
 }
 
 /**

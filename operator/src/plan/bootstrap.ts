@@ -5,7 +5,7 @@ import { type Finding, type Outcome, progress, trouble, troubleWithAdvice } from
 import { beginRestore, planRestore } from "./restore.ts";
 import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { counted, orderedSlots, type View } from "./view.ts";
+import { counted, isClaimForeign, membersAt, orderedSlots, type View } from "./view.ts";
 
 /**
  * For a store without a recorded cluster id: bootstraps a cluster once, or adopts the cluster that the disks belong
@@ -14,10 +14,9 @@ import { counted, orderedSlots, type View } from "./view.ts";
 export function planBootstrap(view: View): Outcome {
   const { status } = view.input;
   if (status.bootstrap !== undefined) return confirmBootstrap(view, status.bootstrap);
-  const count = slotsToAsk(view);
   const steps = startSlots(
     view,
-    count,
+    slotsToAsk(view),
     "the disk in this slot has to be checked before a cluster is bootstrapped",
   );
   if (hasEarlierCluster(view)) return adopt(view, steps);
@@ -28,15 +27,18 @@ export function planBootstrap(view: View): Outcome {
     const waiting = explainWaiting(view, [0]).filter(({ reason }) => reason !== "PodStuck" || !hasBegun);
     return { steps: [...steps, ...(restore.steps ?? [])], findings: [...waiting, ...restore.findings] };
   }
-  const unasked = Array.from({ length: count }, (_, index) => index).filter(
+  return waitForBlankDisks(view, steps) ?? bootstrapFirst(view);
+}
+
+/** undefined: all disks are blank, and no process has to be started. */
+function waitForBlankDisks(view: View, steps: readonly Step[]): Outcome | undefined {
+  const unasked = Array.from({ length: slotsToAsk(view) }, (_, index) => index).filter(
     (index) => view.slot(index)?.report.kind !== "blank",
   );
-  if (unasked.length > 0 || steps.length > 0) {
-    const message = `waiting for replicas to report whether their disks have data: ${describeSlots(view, unasked)}`;
-    const troubles = explainWaiting(view, unasked).map((finding) => explainSurplus(view, unasked, finding));
-    return { steps, findings: [...troubles, progress("WaitingForBlankDisks", message)] };
-  }
-  return bootstrapFirst(view);
+  if (unasked.length === 0 && steps.length === 0) return undefined;
+  const message = `waiting for replicas to report whether their disks have data: ${describeSlots(view, unasked)}`;
+  const troubles = explainWaiting(view, unasked).map((finding) => explainSurplus(view, unasked, finding));
+  return { steps, findings: [...troubles, progress("WaitingForBlankDisks", message)] };
 }
 
 /**
@@ -120,9 +122,12 @@ function confirmBootstrap(view: View, bootstrap: BootstrapStatus): Outcome {
     ({ report }) => report.kind === "blank" && report.memberId === memberId,
   );
   if (slot === undefined) return bootstrapMemberMissing(view, bootstrap, steps);
+  // The status and this disk may be copies from before the bootstrap, and the other disks may have the cluster.
+  const waiting = waitForBlankDisks(view, steps);
+  if (waiting !== undefined) return waiting;
   const reason = `bootstrap cluster ${clusterId} in slot ${slot.index}`;
   const step: Step = { kind: "bootstrap", slot: slot.index, ...bootstrap, reason };
-  return { steps: [...steps, step], findings: [progress("Bootstrapping", reason)] };
+  return { steps: [step], findings: [progress("Bootstrapping", reason)] };
 }
 
 /** The first member may hold data, so a second one is never bootstrapped (B3). */
@@ -159,6 +164,8 @@ function adopt(view: View, steps: readonly Step[]): Outcome {
       findings: [progress("Adopting", message), ...(restart.findings ?? []), ...troubles],
     };
   }
+  const unread = unreadDisks(view);
+  if (unread.length > 0) return { steps, findings: explainUnread(view, clusterId, unread) };
   const isRestoreIgnored = view.input.spec.restores === true && view.input.status.restore === undefined;
   const note = isRestoreIgnored
     ? ". spec.restoreFrom is ignored: to restore the backup instead, delete the store and its claims"
@@ -168,6 +175,29 @@ function adopt(view: View, steps: readonly Step[]): Outcome {
     steps: [...steps, { kind: "recordClusterId", clusterId, reason }],
     findings: [progress("Adopting", reason)],
   };
+}
+
+/**
+ * The silent disks that an adoption waits for. They belong to no member of the cluster that has answered first, so they
+ * may have the cluster that is wanted. A lost disk is waited for only until the deadline for replacements, unless the
+ * adopted store would delete it.
+ */
+function unreadDisks(view: View): readonly number[] {
+  const { status, spec, now } = view.input;
+  // The store has begun its cluster itself, when all disks were blank.
+  if (status.bootstrap !== undefined || status.restore !== undefined) return [];
+  return slotsWithDisks(view).filter((index) => {
+    const slot = view.slot(index)!;
+    if (isClaimForeign(view, slot)) return true;
+    if (slot.report.kind !== "silent" || membersAt(view, index).length > 0) return false;
+    const wouldBeDeleted = spec.whenScaled === "Delete" && index >= spec.replicas;
+    return wouldBeDeleted || now - slot.report.since < spec.replaceAfterSeconds * 1_000;
+  });
+}
+
+function explainUnread(view: View, clusterId: string, unread: readonly number[]): readonly Finding[] {
+  const message = `cluster ${clusterId} serves, but disks that belong to none of its members may have another cluster: waiting for ${describeSlots(view, unread)}`;
+  return [progress("Adopting", message), ...explainWaiting(view, unread)];
 }
 
 /** Explains why no leader can report the members. Empty while a member may still start or elect. */

@@ -2,7 +2,7 @@ import type { Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { clusterIdsOf, counted, isNodeLost, orderedSlots, type View } from "./view.ts";
+import { clusterIdsOf, counted, isClaimForeign, isNodeLost, orderedSlots, type View } from "./view.ts";
 
 /**
  * Plans for a resource that is being deleted. Claims are deleted by policy, and only after every process has ended.
@@ -18,10 +18,10 @@ export function planDeletion(view: View): Outcome {
       "claims are kept: the store was deleted with --cascade=orphan, or has not taken its objects over",
     );
   }
-  if (clusterIdsOf(view.input).length > 1) {
+  const slots = orderedSlots(view);
+  if (clusterIdsOf(view.input).length > 1 || slots.some((slot) => isClaimForeign(view, slot))) {
     return finish("claims are kept: they carry data of more than one cluster");
   }
-  const slots = orderedSlots(view);
   const running = slots.filter(({ replica, kept }) => replica !== undefined || kept);
   if (running.length > 0) {
     const reason = "the store is being deleted, with its claims";

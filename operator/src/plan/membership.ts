@@ -218,8 +218,8 @@ export function moveLeadership(
 /** As a leader, such a member would refuse puts, delay them, or end without a handover. */
 function hasDiskProblem(slot: Slot | undefined): boolean {
   if (slot?.report.kind !== "member") return false;
-  const { full, isDiskStalled, directory } = slot.report;
-  return full === "disk" || isDiskStalled === true || directory !== undefined;
+  const { full, isOutOfInodes, isDiskStalled, directory } = slot.report;
+  return full === "disk" || isOutOfInodes === true || isDiskStalled === true || directory !== undefined;
 }
 
 export function describeMembers(view: View, ids: readonly MemberId[]): string {

@@ -177,6 +177,10 @@ export type Report =
       readonly directory?: "lost" | "denied";
       /** The replica has started without its store, and has no vote until a peer has sent it a copy. */
       readonly isStoreLost?: boolean;
+      /** The replica's message if its peers refuse it, because another process of this member is connected to them. */
+      readonly otherProcess?: string;
+      /** The replica's messages about the certificates that it uses, and about new files that it refuses. */
+      readonly certificateProblems?: readonly string[];
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */

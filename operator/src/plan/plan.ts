@@ -1,5 +1,7 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
+import { findCertificateProblems } from "./certificate-problems.ts";
+import { explainCopiedDisks, findOtherProcesses } from "./copied-disks.ts";
 import { planDeletion } from "./deletion.ts";
 import { findDiskShortages, findFullStore } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
@@ -40,7 +42,7 @@ import {
 import { findSharedNode } from "./spread.ts";
 import { findStalledWrites } from "./stalled-writes.ts";
 import type { Step } from "./step.ts";
-import { explainTwoClusters } from "./two-clusters.ts";
+import { explainTwoClusters, findForeignClaims } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
 import { findUnusableDirectories } from "./unusable-directories.ts";
 import { clusterIdsOf, type View, viewFromInput } from "./view.ts";
@@ -69,7 +71,10 @@ export function plan(input: PlanInput): Plan {
         ...findFullStore(view),
         ...findStalledWrites(view),
         ...findUnreportedNodes(view),
+        ...findForeignClaims(view),
+        ...findOtherProcesses(view),
         ...(input.findings ?? []),
+        ...findCertificateProblems(view),
         // The first trouble becomes the reason of `Degraded`. Shortages come last, because they don't delay requests.
         ...findDiskShortages(view),
       ];
@@ -108,10 +113,11 @@ function planAll(view: View): Outcome {
   if (input.deleting) return planDeletion(view);
   const { recovery } = input.status;
   const clusterIds = clusterIdsOf(input);
-  if (clusterIds.length > 1 && recovery?.startedTime === undefined) {
+  const conflicts = clusterIds.length > 1 ? [explainTwoClusters(view, clusterIds)] : explainCopiedDisks(view);
+  if (conflicts.length > 0 && recovery?.startedTime === undefined) {
     // The documented commands to stop a store wait for the reason Paused.
     const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
-    return { findings: [explainTwoClusters(view, clusterIds), ...paused] };
+    return { findings: [...conflicts, ...paused] };
   }
   if (input.spec.paused) return planPaused(view);
   const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);

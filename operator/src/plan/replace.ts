@@ -25,6 +25,7 @@ import { describeWaiting } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   hasLastingCopy,
+  isClaimForeign,
   isDiskGoing,
   isNodeThere,
   isStaleDisk,
@@ -73,7 +74,7 @@ function swapVoters(goal: Goal): Outcome {
 function replaceAt(goal: Goal, index: number): Outcome {
   const { view } = goal;
   const slot = view.slot(index);
-  if (slot === undefined) return {};
+  if (slot === undefined || isClaimForeign(view, slot)) return {};
   if (slot.report.kind === "damaged" || isStaleDisk(view, slot)) return replaceUnusable(goal, slot);
   const voter = view.voterAt(index);
   const isVoters = voter !== undefined && reportedId(slot) === voter.id;

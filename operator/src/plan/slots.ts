@@ -4,7 +4,15 @@ import type { Report, Slot } from "./observation.ts";
 import { type Outcome, progress } from "./outcome.ts";
 import { isMadeClaim } from "./scale-out.ts";
 import type { Step } from "./step.ts";
-import { isConfigured, membersAt, orderedSlots, recordedVoters, removalOf, type View } from "./view.ts";
+import {
+  isClaimForeign,
+  isConfigured,
+  membersAt,
+  orderedSlots,
+  recordedVoters,
+  removalOf,
+  type View,
+} from "./view.ts";
 
 /** Keeps a process in every wanted slot and in every member's slot. */
 export function planStarts(goal: Goal): Outcome {
@@ -177,6 +185,7 @@ export function planLeftoverClaims(goal: Goal, record: ScaleOutStatus | undefine
     !slot.claim.deleting &&
     slot.replica === undefined &&
     !slot.kept &&
+    !isClaimForeign(view, slot) &&
     (whenScaled === "Delete" || isMadeClaim(record, slot)) &&
     membersAt(view, slot.index).length === 0 &&
     view.unslotted.length === 0;

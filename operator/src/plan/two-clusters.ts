@@ -1,7 +1,8 @@
+import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import type { Slot } from "./observation.ts";
 import { type Finding, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import { orderedSlots, type View } from "./view.ts";
+import { clusterIdsOf, isClaimForeign, orderedSlots, type View } from "./view.ts";
 
 /**
  * Reports which slots have the disks of which cluster, because a person has to choose the claims to delete. A cluster with a
@@ -49,4 +50,27 @@ function slotsOf(view: View, clusterId: string): readonly Slot[] {
   return orderedSlots(view).filter(
     ({ report }) => (report.kind === "member" || report.kind === "removed") && report.clusterId === clusterId,
   );
+}
+
+/**
+ * The next value of `status.foreignClaims`. Only a running replica can report its cluster, and claims are deleted after
+ * their replicas have ended. If the store has no cluster of its own yet, the claims of all clusters count.
+ */
+export function foreignClaimsOf(view: View): readonly string[] {
+  const { status } = view.input;
+  // During a recovery the status still names the old cluster.
+  const isMixed = clusterIdsOf(view.input).length > 1 && status.recovery?.startedTime === undefined;
+  const reportsOther = ({ report }: Slot): boolean =>
+    (report.kind === "member" || report.kind === "removed") && report.clusterId !== ownClusterId(status);
+  return orderedSlots(view)
+    .filter((slot) => isClaimForeign(view, slot) || (isMixed && reportsOther(slot)))
+    .flatMap(({ claim }) => claim?.uid ?? []);
+}
+
+/** Reports the claims of another cluster whose replicas no longer answer, as in a stopped store. */
+export function findForeignClaims(view: View): readonly Finding[] {
+  const indices = view.input.slots.filter((slot) => isClaimForeign(view, slot)).map(({ index }) => index);
+  if (indices.length === 0) return [];
+  const message = `a replica that no longer answers had data of another cluster: ${describeSlots(view, indices)}. Its claim may have the only copy, so the operator does not delete it`;
+  return [trouble("TwoClusters", message)];
 }

@@ -29,7 +29,11 @@ export function viewFromInput(input: PlanInput): View {
   const { configuration } = input;
   const slots = new Map(input.slots.map((slot) => [slot.index, slot]));
   const reportedAt = new Map<MemberId, number>();
-  for (const slot of slots.values()) {
+  // Of several copies of one disk, the last in this order counts: the lowest slot that the peers don't refuse.
+  const byPreference = input.slots.toSorted(
+    (a, b) => Number(isRefused(b)) - Number(isRefused(a)) || b.index - a.index,
+  );
+  for (const slot of byPreference) {
     const id = reportedId(slot);
     if (id !== undefined) reportedAt.set(id, slot.index);
   }
@@ -75,6 +79,11 @@ export function reportedId(slot: Slot | undefined): MemberId | undefined {
   return report === undefined || report.kind === "silent" || report.kind === "damaged"
     ? undefined
     : report.memberId;
+}
+
+/** Whether the other members refuse the replica, as an old copy or as a second process of its member. */
+export function isRefused({ report }: Slot): boolean {
+  return report.kind === "member" && (report.refused === true || report.otherProcess !== undefined);
 }
 
 /** Whether a process is running that matches what the leader heard of the member. */
@@ -145,6 +154,13 @@ export function clusterIdsOf(input: PlanInput): readonly string[] {
     if (report.kind === "member" || report.kind === "removed") ids.add(report.clusterId);
   }
   return [...ids].sort();
+}
+
+/** Whether the replica does not answer, and had the data of another cluster when it last did. */
+export function isClaimForeign({ input }: View, { claim, report }: Slot): boolean {
+  if (claim === undefined || claim.deleting) return false;
+  const isUnread = report.kind === "silent" || report.kind === "damaged";
+  return isUnread && input.status.foreignClaims?.includes(claim.uid) === true;
 }
 
 /** Whether the volume ends with the process, because its claim was deleted. */

@@ -106,7 +106,9 @@ function unrecordedVotersNote({ input }: View): string {
 const noCauses: readonly Reason[] = ["Bootstrapping", "MemberStarting", "VolumesTooSmall", "TwoBudgets"];
 
 function notFoundedVerdict(view: View, findings: readonly Finding[]): Verdict {
-  const causes = findings.filter(({ level, reason }) => level !== "hint" && !noCauses.includes(reason));
+  const causes = findings.filter(
+    ({ level, reason }) => level !== "hint" && level !== "notice" && !noCauses.includes(reason),
+  );
   const cause = causes.find(({ level }) => level === "trouble") ?? causes[0];
   const state = hasEarlierCluster(view)
     ? "the cluster on the disks is not adopted yet"

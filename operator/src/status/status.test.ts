@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { inputFromScenario, timeOf } from "../../testing/scenario.ts";
+import { inputFromScenario, type Scenario, timeOf } from "../../testing/scenario.ts";
 import { plan } from "../plan/plan.ts";
 import { statusFrom } from "./status.ts";
 
@@ -25,4 +25,34 @@ it("proposes no recovery while a disk of another cluster could be chosen", () =>
   );
   const mixed = { ...input, slots };
   expect(statusFrom(mixed, plan(mixed), input.status).recovery).toBeUndefined();
+});
+
+function foreignClaimsAfter(scenario: Scenario): readonly string[] | undefined {
+  const input = inputFromScenario(scenario);
+  return statusFrom(input, plan(input), input.status).foreignClaims;
+}
+
+it("records the claims of another cluster, and those of all clusters before an adoption", () => {
+  const slots = [{ says: "member a" }, { says: "foreign x" }, { says: "blank c" }];
+  expect(foreignClaimsAfter({ slots })).toEqual(["claim-1"]);
+  const input = { ...inputFromScenario({ slots }), status: {} };
+  expect(statusFrom(input, plan(input), {}).foreignClaims).toEqual(["claim-0", "claim-1"]);
+});
+
+it.each([
+  ["stays while its replica is stopped", { replica: "none" }, ["claim-0"]],
+  ["ends when the claim is replaced", { claim: "new" }, undefined],
+  ["ends when the disk is blank", { says: "blank a" }, undefined],
+  ["ends when the disk has the store's cluster", { says: "member a" }, undefined],
+])("the record of a claim of another cluster %s", (_, slot, expected) => {
+  expect(foreignClaimsAfter({ status: { foreignClaims: ["claim-0"] }, slots: [slot] })).toEqual(expected);
+});
+
+it("does not name a notice as the reason why a store is not bootstrapped", () => {
+  const scenario = inputFromScenario({ spec: { replicas: 1 }, slots: [{ says: "blank a" }] });
+  const findings = [{ level: "notice", reason: "OtherStorageClass", message: "another class" }] as const;
+  const input = { ...scenario, status: {}, findings };
+  expect(statusFrom(input, plan(input), {}).conditions?.[0]?.message).toBe(
+    "the cluster is not bootstrapped yet",
+  );
 });

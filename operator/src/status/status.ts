@@ -4,6 +4,7 @@ import type { PlanInput } from "../plan/observation.ts";
 import type { Plan } from "../plan/plan.ts";
 import { proposeRecovery } from "../plan/recovery.ts";
 import { isDue } from "../plan/rolling-change.ts";
+import { foreignClaimsOf } from "../plan/two-clusters.ts";
 import { type View, viewFromInput } from "../plan/view.ts";
 import { conditionsFrom } from "./conditions.ts";
 import { isConfigurationForeign, memberStatuses } from "./members.ts";
@@ -26,7 +27,14 @@ export function statusFrom(
   const ready = running.filter(({ replica }) => replica?.ready === true && !replica.deleting).length;
   const leader = view.configuration?.members.find(({ id }) => id === view.configuration?.leader)?.name;
   const settledReplicas = settledReplicasOf(view) ?? current.settledReplicas;
-  const { leader: _leader, rollingSince: _rollingSince, recovery: started, ...kept } = current;
+  const {
+    leader: _leader,
+    rollingSince: _since,
+    foreignClaims: _claims,
+    recovery: started,
+    ...kept
+  } = current;
+  const foreignClaims = foreignClaimsOf(view);
   const recovery = started?.startedTime === undefined ? proposeRecovery(view) : started;
   const rollingSince = rollingSinceOf(view, plan, current);
   const next: ReplicatedStoreStatus = {
@@ -41,6 +49,7 @@ export function statusFrom(
     ...(settledReplicas === undefined ? {} : { settledReplicas }),
     ...(rollingSince === undefined ? {} : { rollingSince }),
     ...(recovery === undefined ? {} : { recovery }),
+    ...(foreignClaims.length === 0 ? {} : { foreignClaims }),
     conditions,
   };
   return { ...next, lastObservedTime: observedTime(input, current, next) };

@@ -3,6 +3,9 @@
  * may run different versions.
  */
 export const problemPhrases = {
+  certificate: "the TLS certificate for",
+  certificateExpires: "expires at",
+  certificateNotUsed: "the new TLS certificate for",
   commitStalled: "has seen no commit",
   diskAlmostFull: "disk is almost full",
   diskStalled: "has not completed a write",
@@ -11,5 +14,6 @@ export const problemPhrases = {
   noInodes: "has no free inodes",
   noRoomToCreateSnapshot: "no room to create the snapshot",
   noRoomToReceiveSnapshot: "no room for the snapshot that it needs",
+  otherProcess: "another process of this member answers",
   storeLost: "store was lost",
 } as const;

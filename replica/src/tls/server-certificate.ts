@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { FatalError } from "../errors.ts";
 import type { Logger } from "../log.ts";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
@@ -67,13 +68,13 @@ export class ServerCertificate {
 
   /** Why callers refuse the certificate, or will soon, and why its new files are not used. */
   problems(nowMs: number): string[] {
-    const subject = `the TLS certificate for ${this.port}`;
+    const subject = `${problemPhrases.certificate} ${this.port}`;
     const flaw = this.#flawAt(nowMs);
     return [
       ...(flaw === undefined ? [] : [`${subject} ${flaw}`]),
       ...(this.#reported === undefined
         ? []
-        : [`the new TLS certificate for ${this.port} is not used: ${this.#reported}`]),
+        : [`${problemPhrases.certificateNotUsed} ${this.port} is not used: ${this.#reported}`]),
     ];
   }
 
@@ -82,7 +83,9 @@ export class ServerCertificate {
     const refusal = validityRefusal(this.#current, nowMs) ?? this.#flaw;
     if (refusal !== undefined) return refusal;
     const warningMs = Math.min(EXPIRY_WARNING_MS, lifeMs / 5);
-    return endsMs - nowMs < warningMs ? `expires at ${endText(this.#current)}` : undefined;
+    return endsMs - nowMs < warningMs
+      ? `${problemPhrases.certificateExpires} ${endText(this.#current)}`
+      : undefined;
   }
 
   /** Uses the present files if they have changed and are valid. */

@@ -1,3 +1,4 @@
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { describeTime } from "./describe-time.ts";
 import type { InboundParts } from "./inbound-stream.ts";
 import type { ProcessLink } from "./peer-links.ts";
@@ -57,6 +58,6 @@ function alreadyRunning({ process: { incarnation, startedMs }, peerUrl }: Proces
   const started = startedMs === 0n ? "" : `, running since ${describeTime(startedMs)}`;
   return {
     reason: "already-running",
-    message: `another process of this member answers${where} (start ${incarnation} of its disk${started}): one of the two runs on a copy of the other's data directory; stop the refused process, even if it is the original, because it may lack acknowledged writes`,
+    message: `${problemPhrases.otherProcess}${where} (start ${incarnation} of its disk${started}): one of the two runs on a copy of the other's data directory; stop the refused process, even if it is the original, because it may lack acknowledged writes`,
   };
 }

@@ -1,3 +1,4 @@
+import { reportedProblems } from "@rstore/operator/internal/member/reported-problems";
 import type { Handover, PlanInput, Report } from "@rstore/operator/internal/plan/observation";
 import { plan } from "@rstore/operator/internal/plan/plan";
 import type { Step } from "@rstore/operator/internal/plan/step";
@@ -220,6 +221,7 @@ export class OperatorProcess {
       leaderless: isLeaderless,
       refused,
       disconnectedVoters: (status?.disconnectedVoters ?? []).map(idText),
+      ...(status && reportedProblems(status)),
     } as const;
     return isOut ? { ...member, leaderlessSince: this.#lastsSince(key, "leaderless", now) } : member;
   }

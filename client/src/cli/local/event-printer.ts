@@ -32,7 +32,12 @@ function isAboutSlot(kind: Step["kind"]): boolean {
 }
 
 /** Findings that the operator can't repair. Their messages say what the user can do. */
-const alertReasons: ReadonlySet<string> = new Set(["MajorityLost", "BootstrapMemberLost", "TwoClusters"]);
+const alertReasons: ReadonlySet<string> = new Set([
+  "MajorityLost",
+  "BootstrapMemberLost",
+  "TwoClusters",
+  "DiskCopied",
+]);
 
 /** The line that follows the message of a log record `peer.lost`. */
 const peerLost = '    msgId: "peer.lost"';

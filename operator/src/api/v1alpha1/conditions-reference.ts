@@ -5,7 +5,7 @@ const introductions: Readonly<Record<keyof typeof reasonsByCondition, string>> =
     "Whether the store serves reads and writes: True with `Serving`, Unknown with `NotObserved`, otherwise False.",
   Progressing: "Whether a change is in progress: False with `Settled` and `Paused`, otherwise True.",
   Degraded:
-    "Whether something is wrong: False with `FullStrength`, `NotFounded`, `VotersShareNode`, `OutOfMemory`, `OtherStorageClass` and `OtherVolumeSize`, otherwise True. The last four are also reported as an Event.",
+    "Whether something is wrong: False with `FullStrength`, `NotFounded`, `VotersShareNode`, `OutOfMemory`, `OtherStorageClass` and `OtherVolumeSize`, otherwise True. The last four are also reported as an Event. `CertificateProblem` can have either status.",
 };
 
 /** docs/reference/conditions.md: what each reason means, and what to do. */

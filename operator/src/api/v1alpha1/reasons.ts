@@ -39,7 +39,7 @@ const progressing = {
     meaning:
       "Before the operator bootstraps a cluster, every replica has to report an empty disk. If a disk has a cluster, the operator takes that cluster over.",
     action:
-      "If it lasts: the message names the slots that have not answered, and why their pods don't run. After `spec.replicas` was lowered, slots above it are asked as long as they have a volume, because it may hold a cluster. If they can't answer and their volumes are certainly empty: delete the resource and these claims, and apply the resource again.",
+      "If it lasts: the message names the slots that have not answered, and why their pods don't run. After `spec.replicas` was lowered, slots above it are asked as long as they have a volume, because it may hold a cluster. If they can't answer and their volumes are certainly empty, which they may not be [after a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane): delete the resource and these claims, and apply the resource again.",
   },
   Bootstrapping: { meaning: "The cluster is being bootstrapped on one member." },
   Restoring: {
@@ -56,9 +56,9 @@ const progressing = {
   },
   Adopting: {
     meaning:
-      "The volumes hold a cluster already. The operator waits for its leader and takes the members from it.",
+      "The volumes hold a cluster already. The operator waits for its leader and takes the members from it. It also waits for disks that belong to none of these members, because they may have another cluster.",
     action:
-      "If it lasts: a majority of that cluster's volumes has to be there. Look for missing claims. When every disk has answered and there has been no leader for five minutes, `Available` and `Degraded` have `NoQuorum` and name the slots whose disks hold no member.",
+      "If it lasts: a majority of that cluster's volumes has to be there. Look for missing claims. When every disk has answered and there has been no leader for five minutes, `Available` and `Degraded` have `NoQuorum` and name the slots whose disks hold no member. The wait for other disks ends after `spec.replacement.afterSeconds`, except for a claim that `whenScaled: Delete` would delete, or that had another cluster: make its pod run, or delete claim and pod if you don't need the data.",
   },
   ScalingOut: {
     meaning: "New members are being added. They get their votes together, when all have caught up.",
@@ -216,6 +216,12 @@ const degraded = {
       "The Secret in `spec.tls.serverCertificate.secretName` is missing or incomplete, or clients would refuse its certificate. The certificate must be valid now, be for servers, name the hosts, and have a valid chain to a root in `ca.crt`. The operator keeps the pods and the authority for clients as they are. But pods that already mount this Secret use its files, at the latest when they restart, so a rolling change waits.",
     action:
       "Correct what the message names. The Secret has `tls.crt`, `tls.key` and `ca.crt`. Or leave the name out: the operator then issues a certificate.",
+  },
+  CertificateProblem: {
+    meaning:
+      "A replica reports that callers refuse its certificate, for instance because it has expired. The Secret may be in order, and not have reached the pod. `Degraded` stays False if the certificate only ends soon, or if the replica refuses new files and keeps a valid certificate.",
+    action:
+      "See [RstoreCertificateProblem](../runbooks/replicas.md#rstorecertificateproblem) before you restart a pod.",
   },
   AuthorityUnusable: {
     meaning:
@@ -377,11 +383,17 @@ const degraded = {
     action:
       "[After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), bring the disks back. Otherwise the store never served: delete the resource and its claims, and apply the resource again.",
   },
+  DiskCopied: {
+    meaning:
+      "Two replicas run as the same member, because a volume was cloned or restored beside its original. If both are in this store, the operator touches nothing. A new member needs an empty volume.",
+    action:
+      "If the message names a pod of this store that the other members refuse, delete its claim and the pod, even if it has the original: it may lack acknowledged writes. If the other process runs outside of the store, first check that the other members are a healthy majority, and stop that process, too. Copies of a store's only voter all serve: stop the clients, save the keys of each pod with `rstore export --serializable`, [check the files](../guide/running.md#check-an-export), and keep one claim.",
+  },
   TwoClusters: {
     meaning:
-      "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service.",
+      "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service. While the replica of such a claim does not answer, the operator goes on, but keeps that claim (`status.foreignClaims`). A deleted store then keeps all claims, also with `whenDeleted: Delete`.",
     action:
-      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the other cluster can have the newer data: follow that section. If the resource was created on existing claims, `this store's cluster` is only the one that answered first: compare the keys before you choose. If it names slots of only one, follow its advice, and delete no claim. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
+      "The message names the slots of each cluster. If it says that clients can reach more than one, stop the clients first. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the other cluster can have the newer data: follow that section. If the resource was created on existing claims and some of them answered late, `this store's cluster` is only the one that answered first: compare the keys before you choose. If the message names slots of only one cluster, follow its advice, and delete no claim. If it names a replica that no longer answers, delete that claim only if you don't need its data. Otherwise delete claim and pod of each member that does not belong to this store. Its volume may be the last copy of the other cluster, and of what clients have written there: to keep the keys, first run `rstore export --serializable` in its pod, and [check the file](../guide/running.md#check-an-export).",
   },
 } satisfies Explanations;
 

@@ -78,6 +78,12 @@ export const statusSchema = z
       .object({ clusterId: id, memberId: id })
       .optional()
       .describe("The first member of the cluster. Written before its bootstrap."),
+    foreignClaims: z
+      .array(z.string())
+      .optional()
+      .describe(
+        "UIDs of claims that had data of another cluster when their replica last answered. The operator deletes them only in a recovery that a person has confirmed.",
+      ),
     restore: restoreStatusSchema.optional(),
     backup: backupStatusSchema.optional(),
     recovery: recoveryStatusSchema.optional(),

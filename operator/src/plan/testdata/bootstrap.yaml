@@ -109,7 +109,7 @@ given:
   slots:
     - { says: blank a }
     - { says: blank b }
-    - { says: silent 3 }
+    - { says: blank c }
 steps:
   - "bootstrap slot 1 member b cluster c1 # bootstrap cluster c1 in slot 1"
 conditions:
@@ -476,3 +476,70 @@ steps: []
 conditions:
   Available: "False NoQuorum: the cluster is not bootstrapped yet: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
   Degraded: "True NoQuorum: no member can start, because the data is damaged in slot 0 (CrashLoop). Keep the claims until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)"
+---
+title: "the first member is blank, and silent disks may have its cluster: nothing is bootstrapped (B3)"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: blank a }, { says: silent 5 }, { says: silent 5 } ]
+steps: []
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet: waiting for replicas to report whether their disks have data: slots 1, 2"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 1, 2"
+  Degraded: "False NotFounded: there are no members yet"
+---
+title: "the first member is blank, and damaged disks may have its cluster: nothing is bootstrapped (B3)"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots: [ { says: blank a }, { says: damaged, replica: CrashLoop }, { says: blank c } ]
+steps: []
+conditions:
+  Available: "False PodCrashLoop: the cluster is not bootstrapped yet: processes are not running: slot 1 (CrashLoop)"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 1 (CrashLoop)"
+  Degraded: "True PodCrashLoop: processes are not running: slot 1 (CrashLoop)"
+---
+title: "kept claims: the adoption waits for disks that may belong to another cluster"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 5 }, { says: silent 599 } ]
+steps: []
+conditions:
+  Progressing: "True Adopting: cluster c1 serves, but disks that belong to none of its members may have another cluster: waiting for slots 1, 2"
+---
+title: "kept claims: the adoption does not wait for such a disk past the deadline"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 600, replica: Unschedulable } ]
+steps:
+  - "recordClusterId c1 # adopt cluster c1 with 1 voter"
+conditions:
+  Progressing: "True Adopting: adopt cluster c1 with 1 voter"
+---
+title: "kept claims: the adoption waits past the deadline for a disk that it would delete"
+given:
+  spec: { replicas: 1, whenScaled: Delete }
+  status: { clusterId: null }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 600, replica: Unschedulable } ]
+steps: []
+conditions:
+  Progressing: "True Adopting: cluster c1 serves, but disks that belong to none of its members may have another cluster: waiting for slot 1 (Unschedulable)"
+  Degraded: "True PodUnschedulable: processes are not running: slot 1 (Unschedulable)"
+---
+title: "kept claims: the adoption waits neither for the disk of a member nor for a claim without a volume"
+given:
+  spec: { replicas: 4 }
+  status: { clusterId: null }
+  configuration: { voters: a b c, dead: c }
+  slots: [ { says: member a }, { says: member b }, { says: silent 5 }, { says: silent 5, claim: unbound } ]
+steps:
+  - "recordClusterId c1 # adopt cluster c1 with 3 voters"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Adopting: adopt cluster c1 with 3 voters"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-2"

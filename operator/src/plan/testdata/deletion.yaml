@@ -88,3 +88,29 @@ conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "True Deleting: the store is being deleted; claims are kept: they carry data of more than one cluster"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "Delete: claims of two clusters are kept, also if the store is stopped"
+given:
+  deleting: true
+  spec: { replicas: 2, paused: true, whenDeleted: Delete }
+  status: { foreignClaims: [ claim-1 ] }
+  slots: [ { says: silent 9, replica: none }, { says: silent 9, replica: none } ]
+steps:
+  - "finishDeletion # claims are kept: they carry data of more than one cluster"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "True Deleting: the store is being deleted; claims are kept: they carry data of more than one cluster"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "Delete: a claim of another cluster that was replaced since keeps no claim"
+given:
+  deleting: true
+  spec: { replicas: 1, whenDeleted: Delete }
+  status: { foreignClaims: [ earlier ] }
+  slots: [ { says: silent 9, replica: none } ]
+steps:
+  - "deleteClaim 0 claim-0 # the store is deleted, and spec.storage.whenDeleted is Delete"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "True Deleting: deletes 1 claim"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"

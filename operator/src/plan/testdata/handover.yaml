@@ -83,3 +83,17 @@ steps:
   - "transferLeadership b # the process of the leader has to be replaced"
 conditions:
   Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
+---
+title: "leadership does not move to a member without free inodes"
+given:
+  template: { wanted: h2, current: h2 }
+  configuration: { voters: a b c, leader: a }
+  slots:
+    - { says: member a, hash: h1 }
+    - { says: no-inodes b, hash: h2 }
+    - { says: member c, hash: h2 }
+steps:
+  - "transferLeadership c # the process of the leader has to be replaced"
+conditions:
+  Progressing: "True Rolling: processes are being replaced one at a time; left: slot 0"
+  Degraded: "True DiskFull: the disk has no free inodes (df -i), so the replica ends when its log needs a new file: slot 1; remove other files from the disk, or raise spec.storage.size"

@@ -1120,3 +1120,15 @@ steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True MemberUnreachable: slot 1 does not answer, and its volume is gone: the member is replaced after 600 s"
+---
+title: "a damaged disk is kept if it had data of another cluster"
+given:
+  spec: { replicas: 3 }
+  status: { foreignClaims: [ claim-2 ] }
+  configuration: { voters: a b }
+  slots: [ { says: member a }, { says: member b }, { says: damaged, replica: CrashLoop } ]
+steps:
+  - 'recordScaleOut {"generation":1,"target":3,"from":2,"startedTime":"1970-01-01T02:46:40.000Z","givenUp":0,"keptClaims":["claim-2"]} # scale out from 2 to 3 replicas'
+conditions:
+  Progressing: "True ScalingOut: scale out from 2 to 3 replicas; new members are catching up: slot 2 (CrashLoop)"
+  Degraded: "True TwoClusters: a replica that no longer answers had data of another cluster: slot 2 (CrashLoop). Its claim may have the only copy, so the operator does not delete it"

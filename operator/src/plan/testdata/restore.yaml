@@ -181,3 +181,14 @@ conditions:
   Available: "False NodeUnreachable: the cluster is not bootstrapped yet: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
   Progressing: "True Restoring: the backup is being restored in slot 0"
   Degraded: "True NodeUnreachable: the node of slot 0 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "a restored cluster is adopted without waiting for the disks that were blank before"
+given:
+  spec: { replicas: 2, restores: true }
+  status: { clusterId: null, restore: { startedTime: "1970-01-01T02:46:00.000Z" } }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 5 } ]
+steps:
+  - "recordClusterId c1 # adopt cluster c1 with 1 voter"
+conditions:
+  Progressing: "True Adopting: adopt cluster c1 with 1 voter"

@@ -438,3 +438,13 @@ given:
 steps: []
 conditions:
   Progressing: "True ScalingIn: scale in to 3 replicas: remove d (slot 3), e (slot 4); waiting up to two minutes for a granted eviction to take effect"
+---
+title: "whenScaled Delete keeps a claim that had data of another cluster"
+given:
+  spec: { replicas: 1, whenScaled: Delete }
+  status: { foreignClaims: [ claim-1 ] }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 9, replica: none } ]
+steps: []
+conditions:
+  Degraded: "True TwoClusters: a replica that no longer answers had data of another cluster: slot 1. Its claim may have the only copy, so the operator does not delete it"

@@ -102,3 +102,7 @@ test("a folder whose name has a pattern of `replace` appears unchanged in the ad
   const { message } = withLocalAdvice(finding, { folder: "/a$&b", slots: [], dataDir: String });
   expect(message).toContain("/a$&b/status.json");
 });
+
+test("the advice for copies of one directory names no claim", () => {
+  expect(adviceFor(["member a", "member a"], {})).toContain("move away all of these directories but one");
+});
