@@ -39,11 +39,13 @@ export interface Scenario {
   readonly drift?: readonly string[];
 }
 
-/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `no-inodes a`, `stalled a`, `no-commit a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
+/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `no-inodes a`, `stalled a`, `no-commit a`, `no-status a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
 export interface SlotScenario {
   readonly says?: string;
   /** The voters to which the member has no connection. */
   readonly disconnected?: string;
+  /** The index of the committed configuration of a member. */
+  readonly configured?: number;
   /** The problems in the status of a member. */
   readonly problems?: readonly string[];
   readonly kept?: boolean;
@@ -181,7 +183,8 @@ function slotFrom(slot: SlotScenario, index: number, defaults: Defaults): Slot {
   const links = slot.disconnected === undefined ? {} : { disconnectedVoters: words(slot.disconnected) };
   const said = reportFrom(slot.says ?? "silent 1", defaults.nowSeconds);
   const problems = reportedProblems({ problems: slot.problems ?? [], storeBytesUsed: 0, storeBytesQuota: 0 });
-  const report = said.kind === "member" ? { ...said, ...links, ...problems } : said;
+  const configured = slot.configured === undefined ? {} : { configurationIndex: BigInt(slot.configured) };
+  const report = said.kind === "member" ? { ...said, ...links, ...problems, ...configured } : said;
   const claim = claimFrom(slot, index, defaults.nowSeconds);
   const { made } = slot;
   const madeAt = made === undefined ? {} : { madeAt: (defaults.nowSeconds - made) * 1_000 };
@@ -291,6 +294,8 @@ function reportFrom(text: string, nowSeconds: number): Report {
       return { ...member, lacksSnapshotRoom: "receive" };
     case "no-inodes":
       return { ...member, isOutOfInodes: true };
+    case "no-status":
+      return { ...member, leaderless: true, lacksStatus: true };
     case "no-commit":
       return { ...member, isCommitStalled: true };
     case "stalled":

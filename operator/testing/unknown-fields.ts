@@ -37,6 +37,7 @@ const spec: Fields<PlanSpec> = {
 const slot: Fields<SlotScenario> = {
   says: true,
   disconnected: true,
+  configured: true,
   problems: true,
   kept: true,
   claim: true,

@@ -137,6 +137,16 @@ describe("the report of a replica", () => {
       { leaderless: false, refused: false, disconnectedVoters: ["000000000000000b"] },
     ],
     [
+      "whose configuration is committed",
+      { header, configurationIndex: 7n, commitIndex: 7n },
+      { leaderless: false, refused: false, configurationIndex: 7n },
+    ],
+    [
+      "whose configuration is not committed",
+      { header, configurationIndex: 7n, commitIndex: 6n },
+      { leaderless: false, refused: false },
+    ],
+    [
       "whose peers refuse its disk (B2)",
       { header: { leaderId: 0n }, diskRefused: true },
       { leaderless: true, refused: true },
@@ -170,7 +180,7 @@ describe("the report of a replica", () => {
 
   it("a member without an answer for its status has no leader", async () => {
     const { answer, status } = await observeReplica(await serve({ identity: () => stamped }), asNamed);
-    expect(answer).toMatchObject({ kind: "member", leaderless: true });
+    expect(answer).toMatchObject({ kind: "member", leaderless: true, lacksStatus: true });
     expect(status).toBeUndefined();
   });
 });

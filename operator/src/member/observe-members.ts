@@ -6,6 +6,7 @@ import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { ReplicatedStoreStatus } from "../api/v1alpha1/types.ts";
 import type { Configuration, ConfiguredMember, LogEnd, MemberKind, Report } from "../plan/observation.ts";
+import { committedConfiguration } from "./committed-configuration.ts";
 import { hasCaughtUp, type Progress } from "./has-caught-up.ts";
 import { idToWire } from "./member-id.ts";
 import { type ReplicaAddress, ReplicaClient, type TargetMember } from "./replica-client.ts";
@@ -63,8 +64,10 @@ async function observeWith(replica: ReplicaClient, expected: ExpectedMember): Pr
   const answer = { kind: "member", memberId, clusterId, incarnation, leaderless, refused } as const;
   const disconnectedVoters = (status?.disconnectedVoters ?? []).map(formatId);
   const links = disconnectedVoters.length > 0 && { disconnectedVoters };
-  const problems = status && reportedProblems(status);
-  return { answer: { ...answer, ...problems, ...(logEnd && { logEnd }), ...links }, status };
+  const reported = status
+    ? { ...reportedProblems(status), ...committedConfiguration(status) }
+    : { lacksStatus: true };
+  return { answer: { ...answer, ...reported, ...(logEnd && { logEnd }), ...links }, status };
 }
 
 /** Only without a leader is it sure that the log does not grow. */

@@ -1,5 +1,5 @@
 import { problemPhrases } from "@rstore/proto/words/problems";
-import type { Report } from "../plan/observation.ts";
+import type { CertificateProblem, Report } from "../plan/observation.ts";
 
 /** The part of a replica's status that names its problems. */
 interface Status {
@@ -17,10 +17,7 @@ export function reportedProblems(status: Status): Partial<Report & { kind: "memb
   const lacksSnapshotRoom = snapshotProblemOf(status);
   const directory = directoryProblemOf(status);
   const otherProcess = status.problems.find((problem) => problem.startsWith(problemPhrases.otherProcess));
-  const certificateProblems = status.problems.filter(
-    (problem) =>
-      problem.startsWith(problemPhrases.certificate) || problem.startsWith(problemPhrases.certificateNotUsed),
-  );
+  const certificateProblems = status.problems.flatMap((problem) => certificateProblemOf(problem) ?? []);
   return {
     ...(full && { full }),
     ...(lacksSnapshotRoom && { lacksSnapshotRoom }),
@@ -49,6 +46,12 @@ function snapshotProblemOf(status: Status): "create" | "receive" | undefined {
 function directoryProblemOf(status: Status): "lost" | "denied" | undefined {
   if (hasProblem(status, "directoryLost")) return "lost";
   return hasProblem(status, "directoryDenied") ? "denied" : undefined;
+}
+
+function certificateProblemOf(message: string): CertificateProblem | undefined {
+  if (message.startsWith(problemPhrases.certificateNotUsed)) return { message, isRefused: false };
+  if (!message.startsWith(problemPhrases.certificate)) return undefined;
+  return { message, isRefused: !message.includes(problemPhrases.certificateExpires) };
 }
 
 function hasProblem({ problems }: Status, kind: keyof typeof problemPhrases): boolean {

@@ -1,4 +1,3 @@
-import { problemPhrases } from "@rstore/proto/words/problems";
 import type { Finding } from "./outcome.ts";
 import { listSlots } from "./slots.ts";
 import { orderedSlots, type View } from "./view.ts";
@@ -9,18 +8,13 @@ import { orderedSlots, type View } from "./view.ts";
  */
 export function findCertificateProblems(view: View): readonly Finding[] {
   const reported = orderedSlots(view).flatMap(({ index, report }) =>
-    report.kind === "member" ? (report.certificateProblems ?? []).map((problem) => ({ index, problem })) : [],
+    report.kind === "member"
+      ? (report.certificateProblems ?? []).map((problem) => ({ index, ...problem }))
+      : [],
   );
-  return [...Map.groupBy(reported, ({ problem }) => problem)].map(([problem, slots]) => ({
-    level: isStillAccepted(problem) ? "notice" : "trouble",
+  return [...Map.groupBy(reported, ({ message }) => message)].map(([message, slots]) => ({
+    level: slots[0]!.isRefused ? "trouble" : "notice",
     reason: "CertificateProblem",
-    message: `in ${listSlots(slots.map(({ index }) => index))}, ${problem}`,
+    message: `in ${listSlots(slots.map(({ index }) => index))}, ${message}`,
   }));
-}
-
-function isStillAccepted(problem: string): boolean {
-  return (
-    problem.startsWith(problemPhrases.certificateNotUsed) ||
-    problem.includes(problemPhrases.certificateExpires)
-  );
 }

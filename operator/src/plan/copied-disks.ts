@@ -1,7 +1,8 @@
+import { describeSlot } from "./membership.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble } from "./outcome.ts";
+import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import { isRefused, orderedSlots, reportedId, type View } from "./view.ts";
+import { isConfigured, isRefused, orderedSlots, reportedId, type View } from "./view.ts";
 
 /**
  * Reports members whose disk is in several slots, as after a volume was cloned. The planners assume one slot for each
@@ -9,22 +10,38 @@ import { isRefused, orderedSlots, reportedId, type View } from "./view.ts";
  */
 export function explainCopiedDisks(view: View): readonly Finding[] {
   return [...sharedIds(view)].map(([id, slots]) => {
-    const message = `the disks in ${slotsOf(view, slots)} are copies of one disk, that of member ${id}. ${advice(view, slots)}`;
-    return trouble("DiskCopied", message);
+    const serving = slots.filter((slot) => slot.replica?.ready === true && !isRefused(slot));
+    const refused = slots.filter(isRefused);
+    const danger =
+      serving.length > 1 ? "Clients can reach more than one of them, and may miss what they have written. " : "";
+    const text =
+      serving.length === 1 && refused.length === slots.length - 1
+        ? `Nothing is changed until you delete claim and pod of ${slotsOf(view, refused)}, which the other members refuse`
+        : "Nothing is changed until only one of these claims is left";
+    const problem = `the disks in ${slotsOf(view, slots)} are copies of one disk, that of member ${id}. ${danger}`;
+    return troubleWithAdvice("DiskCopied", problem, { code: "choose-copy", text });
   });
 }
 
-function advice(view: View, slots: readonly Slot[]): string {
-  const serving = slots.filter((slot) => slot.replica?.ready === true && !isRefused(slot));
-  const refused = slots.filter(isRefused);
-  if (serving.length === 1 && refused.length === slots.length - 1) {
-    return `Nothing is changed until you delete claim and pod of ${slotsOf(view, refused)}, which the other members refuse`;
-  }
-  const danger =
-    serving.length > 1
-      ? "Clients can reach more than one of them, and may miss what they have written. "
-      : "";
-  return `${danger}Nothing is changed until only one of these claims is left`;
+/**
+ * Reports a leader whose disk went back to a time before other members joined. It can elect itself without them, and the
+ * planners would reset their disks as those of removed members. Replicas are asked before the leader, so the configuration
+ * of a true leader is never older than theirs.
+ */
+export function explainOutdatedLeader(view: View): readonly Finding[] {
+  const { configuration } = view;
+  if (configuration === undefined) return [];
+  const newer = orderedSlots(view).filter(
+    ({ report }) =>
+      report.kind === "member" &&
+      !isConfigured(view, report.memberId) &&
+      (report.configurationIndex ?? 0n) > configuration.index,
+  );
+  if (newer.length === 0) return [];
+  const leader = describeSlot(view.slotOf(configuration.leader ?? ""));
+  const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
+  const text = "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
+  return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
 }
 
 /** Reports members that also run outside of the store's slots, where only the other members see them. */

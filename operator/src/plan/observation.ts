@@ -144,6 +144,12 @@ export type NodeState =
 /** The last entry of a log, and about when the last write was proposed. */
 export type LogEnd = Pick<RecoveryStatus["disks"][number], "lastTerm" | "lastIndex" | "lastWriteTime">;
 
+export interface CertificateProblem {
+  readonly message: string;
+  /** Callers refuse the certificate that is in use. */
+  readonly isRefused: boolean;
+}
+
 /** What the replica in a slot reports of its disk. */
 export type Report =
   /** No answer since then, in milliseconds since the epoch. */
@@ -180,9 +186,13 @@ export type Report =
       /** The replica's message if its peers refuse it, because another process of this member is connected to them. */
       readonly otherProcess?: string;
       /** The replica's messages about the certificates that it uses, and about new files that it refuses. */
-      readonly certificateProblems?: readonly string[];
+      readonly certificateProblems?: readonly CertificateProblem[];
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
+      /** The replica has told its identity, but not its status. */
+      readonly lacksStatus?: boolean;
+      /** The index of the member's configuration, if the member knows that it is committed. */
+      readonly configurationIndex?: bigint;
       /** Only if it knows no leader. Replicas before 0.2.0 don't report it. */
       readonly logEnd?: LogEnd;
     }

@@ -32,6 +32,8 @@ export type AdviceCode =
   | "keep-damaged-disks"
   | "choose-cluster"
   | "keep-other-cluster"
+  | "choose-copy"
+  | "choose-old-or-new"
   | "keep-process"
   | "inspect-process"
   | "enlarge-disk";

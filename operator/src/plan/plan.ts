@@ -1,7 +1,7 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { findCertificateProblems } from "./certificate-problems.ts";
-import { explainCopiedDisks, findOtherProcesses } from "./copied-disks.ts";
+import { explainCopiedDisks, explainOutdatedLeader, findOtherProcesses } from "./copied-disks.ts";
 import { planDeletion } from "./deletion.ts";
 import { findDiskShortages, findFullStore } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
@@ -112,8 +112,7 @@ function planAll(view: View): Outcome {
   const { input } = view;
   if (input.deleting) return planDeletion(view);
   const { recovery } = input.status;
-  const clusterIds = clusterIdsOf(input);
-  const conflicts = clusterIds.length > 1 ? [explainTwoClusters(view, clusterIds)] : explainCopiedDisks(view);
+  const conflicts = findConflicts(view);
   if (conflicts.length > 0 && recovery?.startedTime === undefined) {
     // The documented commands to stop a store wait for the reason Paused.
     const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
@@ -126,6 +125,13 @@ function planAll(view: View): Outcome {
   if (!view.settled) return mergeOutcomes([always, planUnsettled(view)]);
   if (view.configuration?.isLeaderSilent === true) return mergeOutcomes([always, planWithSilentLeader(view)]);
   return mergeOutcomes([always, planSettled(view)]);
+}
+
+/** Disks that contradict each other. Only a person can tell which of them have the wanted data. */
+function findConflicts(view: View): readonly Finding[] {
+  const clusterIds = clusterIdsOf(view.input);
+  if (clusterIds.length > 1) return [explainTwoClusters(view, clusterIds)];
+  return [...explainCopiedDisks(view), ...explainOutdatedLeader(view)];
 }
 
 /**

@@ -147,9 +147,9 @@ function removedIndexOf(view: View, report: Report): bigint | undefined {
   if (report.kind === "silent" || report.kind === "damaged" || isConfigured(view, report.memberId))
     return undefined;
   if (report.kind === "removed") return report.removedIndex;
-  return (
-    removalOf(view, report.memberId) ?? (report.kind === "member" ? view.configuration?.index : undefined)
-  );
+  // Without its status, the member may have a newer configuration than the leader (`explainOutdatedLeader`).
+  const isLeftOut = report.kind === "member" && report.lacksStatus !== true;
+  return removalOf(view, report.memberId) ?? (isLeftOut ? view.configuration?.index : undefined);
 }
 
 /**

@@ -1,3 +1,4 @@
+import { committedConfiguration } from "@rstore/operator/internal/member/committed-configuration";
 import { reportedProblems } from "@rstore/operator/internal/member/reported-problems";
 import type { Handover, PlanInput, Report } from "@rstore/operator/internal/plan/observation";
 import { plan } from "@rstore/operator/internal/plan/plan";
@@ -221,7 +222,9 @@ export class OperatorProcess {
       leaderless: isLeaderless,
       refused,
       disconnectedVoters: (status?.disconnectedVoters ?? []).map(idText),
-      ...(status && reportedProblems(status)),
+      ...(status
+        ? { ...reportedProblems(status), ...committedConfiguration(status) }
+        : { lacksStatus: true }),
     } as const;
     return isOut ? { ...member, leaderlessSince: this.#lastsSince(key, "leaderless", now) } : member;
   }

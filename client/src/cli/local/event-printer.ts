@@ -37,6 +37,7 @@ const alertReasons: ReadonlySet<string> = new Set([
   "BootstrapMemberLost",
   "TwoClusters",
   "DiskCopied",
+  "LeaderOutdated",
 ]);
 
 /** The line that follows the message of a log record `peer.lost`. */

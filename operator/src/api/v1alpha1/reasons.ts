@@ -389,6 +389,12 @@ const degraded = {
     action:
       "If the message names a pod of this store that the other members refuse, delete its claim and the pod, even if it has the original: it may lack acknowledged writes. If the other process runs outside of the store, first check that the other members are a healthy majority, and stop that process, too. Copies of a store's only voter all serve: stop the clients, save the keys of each pod with `rstore export --serializable`, [check the files](../guide/running.md#check-an-export), and keep one claim.",
   },
+  LeaderOutdated: {
+    meaning:
+      "A volume was restored to a time before other members joined, and its replica leads without them. It serves old keys, and the other members don't get its writes. The operator touches nothing.",
+    action:
+      "Stop the clients. To keep what they have written to the old copy, run `rstore export --serializable` in the leader's pod, and [check the file](../guide/running.md#check-an-export). Then delete claim and pod of each member that has an old copy. Until the newer members have a leader, the status may say `MajorityLost`: make their pods run, and keep their claims. To go back to the old state instead, delete claims and pods of the newer members.",
+  },
   TwoClusters: {
     meaning:
       "The claims hold data of more than one cluster, usually because a name was used again. The operator touches nothing. Each cluster that has a leader serves clients behind the same Service. While the replica of such a claim does not answer, the operator goes on, but keeps that claim (`status.foreignClaims`). A deleted store then keeps all claims, also with `whenDeleted: Delete`.",

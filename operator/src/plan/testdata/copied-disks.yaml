@@ -50,3 +50,34 @@ given:
 steps: []
 conditions:
   Degraded: "True DiskCopied: the other members refuse the replica in slot 1: another process of this member answers"
+---
+title: "an old copy from the time of one voter leads alone: the newer members are not reset (B2)"
+given:
+  spec: { replicas: 3 }
+  configuration: { voters: a, index: 1 }
+  slots: [ { says: member a }, { says: leaderless b, configured: 7 }, { says: leaderless c, configured: 7 } ]
+steps: []
+conditions:
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slots 1, 2. Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+---
+title: "a member that has missed its removal is reset"
+given:
+  spec: { replicas: 2 }
+  configuration: { voters: a, index: 7 }
+  slots: [ { says: member a }, { says: leaderless b, configured: 7 } ]
+steps:
+  - 'recordScaleOut {"generation":1,"target":2,"from":1,"startedTime":"1970-01-01T02:46:40.000Z","givenUp":0,"keptClaims":["claim-1"]} # scale out from 1 to 2 replicas'
+  - "resetMember slot 1 b removed at 7 # member b was removed: its slot gets a new member"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; new members are catching up: slot 1"
+---
+title: "a member that the leader does not know is not reset before it has told its configuration"
+given:
+  spec: { replicas: 2 }
+  status: { settledReplicas: 2 }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: no-status b } ]
+steps: []
+conditions:
+  Progressing: "True CatchingUp: new members are catching up: slot 1"
+  Degraded: "True MembersMissing: 1 of 2 members: new ones are being added"
