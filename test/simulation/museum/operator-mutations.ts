@@ -9,8 +9,8 @@ const guards: readonly Guard[] = [
     rule: "bootstrap once",
     faults: ["B3", "E3"],
     file: "plan/bootstrap.ts",
-    search: "if (unasked.length > 0 || steps.length > 0) {",
-    replace: "if (unasked.includes(0)) {",
+    search: "if (unasked.length === 0 && steps.length === 0) return undefined;",
+    replace: "if (!unasked.includes(0)) return undefined;",
   },
   {
     name: "acts-without-a-latch",
