@@ -13,7 +13,9 @@ export function explainCopiedDisks(view: View): readonly Finding[] {
     const serving = slots.filter((slot) => slot.replica?.ready === true && !isRefused(slot));
     const refused = slots.filter(isRefused);
     const danger =
-      serving.length > 1 ? "Clients can reach more than one of them, and may miss what they have written. " : "";
+      serving.length > 1
+        ? "Clients can reach more than one of them, and may miss what they have written. "
+        : "";
     const text =
       serving.length === 1 && refused.length === slots.length - 1
         ? `Nothing is changed until you delete claim and pod of ${slotsOf(view, refused)}, which the other members refuse`
@@ -40,7 +42,8 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   if (newer.length === 0) return [];
   const leader = describeSlot(view.slotOf(configuration.leader ?? ""));
   const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
-  const text = "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
+  const text =
+    "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
   return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
 }
 

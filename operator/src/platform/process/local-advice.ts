@@ -20,7 +20,8 @@ const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
     `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
   "keep-other-cluster": () => "keep its directories",
   "choose-copy": () => "Stop the store, and move away all of these directories but one that was ready",
-  "choose-old-or-new": () => "Stop the store, and move away either the old copy or the directories of the newer members",
+  "choose-old-or-new": () =>
+    "Stop the store, and move away either the old copy or the directories of the newer members",
   "keep-process": () => "its data is lost when its process ends. Don't stop the store",
   "inspect-process": () => "see its log",
   "enlarge-disk": () => "enlarge the disk",
