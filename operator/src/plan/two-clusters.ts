@@ -1,6 +1,6 @@
 import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
 import { clusterIdsOf, isClaimForeign, orderedSlots, type View } from "./view.ts";
 
