@@ -144,7 +144,7 @@ describe("a replica that asks for a place near the limits", () => {
       Array.from({ length: count }, (_, index) => [10 * (index + 1), "learner", false] as const);
     expect(planFor(2, listingOf(...voters(1), ...gone(14)))).toHaveLength(16);
     expect(() => planFor(2, listingOf(...voters(1), ...gone(15)))).toThrow(
-      'at most 16 members: remove a learner with "rstore member remove"',
+      'at most 16 members: remove a learner with "rstore member remove MEMBER"',
     );
   });
 });

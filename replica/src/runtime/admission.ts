@@ -16,7 +16,7 @@ const TOGETHER_MAX_MS = 10_000;
 /** Shorter than the newcomer waits, so that it gets the reason when there is no majority. */
 const LISTING_MAX_MS = 5_000;
 
-const TOO_MANY_MEMBERS = `a cluster has at most ${MEMBERS_MAX} members: remove a learner with "rstore member remove"`;
+const TOO_MANY_MEMBERS = `a cluster has at most ${MEMBERS_MAX} members: remove a learner with "rstore member remove MEMBER"`;
 const TOO_MANY_VOTERS = `a cluster has at most ${VOTERS_MAX} voters: this replica stays a learner until a voter is removed`;
 
 export type Newcomer = Omit<TargetMember, "kind"> & {
