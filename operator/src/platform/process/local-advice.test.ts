@@ -10,7 +10,13 @@ const wordsOfKubernetes = /claim|volume|resource|pod|kubectl|spec\.storage/;
 function adviceFor(says: readonly string[], scenario: Scenario, forbidden = wordsOfKubernetes): string {
   const slots = says.map((text) => ({ says: text }));
   const input = inputFromScenario({ spec: { replicas: says.length }, slots, ...scenario });
-  const context = { folder: "/s", slots: input.slots, dataDir: (slot: number) => `/s/replica-${slot}` };
+  const context = {
+    folder: "/s",
+    slots: input.slots,
+    leader: input.configuration?.leader,
+    dataDir: (slot: number) => `/s/replica-${slot}`,
+    clientUrl: (slot: number) => `http://r${slot}`,
+  };
   const messages = plan(input).findings.map((finding) => withLocalAdvice(finding, context).message);
   expect(messages.join("\n")).not.toMatch(forbidden);
   return messages.join("\n");
@@ -99,10 +105,33 @@ test("the advice for a directory that was deleted in use warns against stopping 
 
 test("a folder whose name has a pattern of `replace` appears unchanged in the advice", () => {
   const finding = troubleWithAdvice("TwoClusters", "", { code: "choose-cluster", text: "advice" });
-  const { message } = withLocalAdvice(finding, { folder: "/a$&b", slots: [], dataDir: String });
+  const context = { folder: "/a$&b", slots: [], leader: undefined, dataDir: String, clientUrl: String };
+  const { message } = withLocalAdvice(finding, context);
   expect(message).toContain("/a$&b/status.json");
 });
 
-test("the advice for copies of one directory names no claim", () => {
-  expect(adviceFor(["member a", "member a"], {})).toContain("move away all of these directories but one");
+test("the advice for copies of one directory names the copy that the members refuse", () => {
+  const says = ["member a", "refused b", "member c", "member b"];
+  expect(adviceFor(says, { configuration: { voters: "a b c", leader: "a" } })).toContain(
+    "Stop the store, move away /s/replica-1, which the other members refuse, and start the store again",
+  );
+});
+
+test("the advice for copies that all serve saves the keys of each before one is chosen", () => {
+  expect(adviceFor(["member a", "member a"], {})).toMatch(
+    /`rstore export --serializable --endpoints http:\/\/r0 r0.jsonl`.*http:\/\/r1 r1.jsonl`.*all but one/,
+  );
+});
+
+test("the advice for copies of a blank directory saves no keys", () => {
+  const advice = adviceFor(["blank a", "blank a"], { status: { clusterId: null } } as unknown as Scenario);
+  expect(advice).toContain("Stop the store, move away all but one");
+  expect(advice).not.toContain("export");
+});
+
+test("the advice for an outdated leader saves its keys, and keeps the newer members", () => {
+  const slots = [{ says: "leaderless b", configured: 7 }, { says: "member a" }];
+  expect(adviceFor(["", ""], { slots, configuration: { voters: "a", leader: "a", index: 1 } })).toMatch(
+    /--endpoints http:\/\/r1 r1.jsonl`.*move away \/s\/replica-1, and start the store again/,
+  );
 });

@@ -1,14 +1,17 @@
 import { shellWord } from "@rstore/proto/program/shell-word";
+import type { MemberId } from "../../api/v1alpha1/types.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { AdviceCode, Finding } from "../../plan/outcome.ts";
-import { hasLostStore } from "../../plan/view.ts";
+import { hasLostStore, isRefused, reportedId } from "../../plan/view.ts";
 import { statusFilePath } from "./status-file.ts";
 import { localCommand } from "./store-folder.ts";
 
 export interface AdviceContext {
   readonly folder: string;
   readonly slots: readonly Slot[];
+  readonly leader: MemberId | undefined;
   readonly dataDir: (slot: number) => string;
+  readonly clientUrl: (slot: number) => string;
 }
 
 const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
@@ -19,9 +22,8 @@ const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
   "choose-cluster": ({ folder }) =>
     `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
   "keep-other-cluster": () => "keep its directories",
-  "choose-copy": () => "Stop the store, and move away all of these directories but one that was ready",
-  "choose-old-or-new": () =>
-    "Stop the store, and move away either the old copy or the directories of the newer members",
+  "choose-copy": chooseCopy,
+  "choose-old-or-new": keepNewerMembers,
   "keep-process": () => "its data is lost when its process ends. Don't stop the store",
   "inspect-process": () => "see its log",
   "enlarge-disk": () => "enlarge the disk",
@@ -51,6 +53,41 @@ function mayBeRecovered(slot: Slot): boolean {
   const { kept, claim, report } = slot;
   if (hasLostStore(slot)) return false;
   return kept && claim !== undefined && report.kind !== "blank" && report.kind !== "removed";
+}
+
+/** Names directories only if the other members have chosen a copy. Otherwise each copy may have writes of its own. */
+function chooseCopy(context: AdviceContext): string {
+  const known = context.slots.filter(({ report }) => report.kind === "member" || report.kind === "blank");
+  const groups = [...Map.groupBy(known, reportedId).values()].filter((group) => group.length > 1);
+  const copies = groups.flat();
+  if (groups.every(hasChosenCopy)) {
+    const refused = copies.filter(isRefused).map(({ index }) => context.dataDir(index));
+    return `Stop the store, move away ${refused.join(" and ")}, which the other members refuse, and start the store again`;
+  }
+  const keepOne = "move away all but one of the directories of these slots, and start the store again";
+  const withKeys = copies.filter(({ report }) => report.kind === "member");
+  if (withKeys.length === 0) return `Stop the store, ${keepOne}`;
+  return `Each copy may have writes that the others lack. ${saveKeys(withKeys, context)}. Then stop the store, ${keepOne}`;
+}
+
+function hasChosenCopy(copies: readonly Slot[]): boolean {
+  const accepted = copies.filter((slot) => !isRefused(slot));
+  return accepted.length === 1 && accepted[0]?.replica?.ready === true;
+}
+
+function keepNewerMembers(context: AdviceContext): string {
+  const old = context.slots.find(
+    (slot) => slot.report.kind === "member" && reportedId(slot) === context.leader,
+  );
+  if (old === undefined) return "Keep all directories until the leader answers";
+  return `${saveKeys([old], context)}. To go on with the data of the newer members, stop the store, move away ${context.dataDir(old.index)}, and start the store again. To go back to the old copy instead, move away the directories of the newer members`;
+}
+
+function saveKeys(slots: readonly Slot[], { clientUrl }: AdviceContext): string {
+  const commands = slots.map(
+    ({ index }) => `\`rstore export --serializable --endpoints ${clientUrl(index)} r${index}.jsonl\``,
+  );
+  return `Stop the clients, and save the keys with ${commands.join(" and ")}`;
 }
 
 /** The status records the cluster id. Without it the store adopts the cluster of its directories. */

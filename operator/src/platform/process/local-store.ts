@@ -180,8 +180,13 @@ export class LocalStore {
 
   #plan(input: PlanInput): Plan {
     const planned = plan(input);
-    const dataDir = (slot: number): string => this.#replicas.address(slot).dataDir;
-    const context = { folder: this.#options.folder, slots: input.slots, dataDir };
+    const context = {
+      folder: this.#options.folder,
+      slots: input.slots,
+      leader: input.configuration?.leader,
+      dataDir: (slot: number) => this.#replicas.address(slot).dataDir,
+      clientUrl: (slot: number) => this.#replicas.address(slot).clientUrl,
+    };
     return { ...planned, findings: planned.findings.map((finding) => withLocalAdvice(finding, context)) };
   }
 
