@@ -82,7 +82,7 @@ export class Admissions {
     try {
       target = planAdmission(listing, memberId, newcomer, company);
     } catch (error) {
-      // No learner waits for a replica that is refused for its address or for a limit, either.
+      // Other learners must not wait for a replica that is refused.
       this.#asked.delete(newcomer.id);
       throw error;
     }

@@ -9,7 +9,7 @@ export interface FollowReport {
   readonly newestTime: string | undefined;
   /** The newest revision in the backups. */
   readonly revision: number | undefined;
-  /** Why the last increment or the last full copy failed or hangs, why a restore would fail, which cluster has no backups, or why old backups stay. */
+  /** The most urgent problem: a backup fails or hangs, a restore would fail, a cluster has no backups, or a deletion fails. */
   readonly problem: string | undefined;
 }
 

@@ -17,7 +17,7 @@ import type { BackupTarget } from "./targets/target.types.ts";
 export interface FollowOptions extends Omit<CreateOptions, "after" | "earlier" | "answered"> {
   readonly everyMs: number;
   readonly fullEveryMs: number;
-  /** How often the target is listed, to notice that somebody has deleted backups, and a failed deletion is repeated. */
+  /** How often the target is checked for missing backups. A failed deletion is retried at the same interval. */
   readonly checkEveryMs: number;
   /** An attempt that makes no progress for this long is reported as a problem. */
   readonly stallMs: number;

@@ -50,8 +50,8 @@ export class Pruner {
   }
 
   /**
-   * Repeats the failed deletion, if there is one, and returns whether it has succeeded now. This is one request, whereas `prune`
-   * reads a full copy.
+   * Retries the failed deletion. Returns false if it fails again, or if none has failed.
+   * Cheaper than `prune`, which reads a full copy.
    */
   async retryDeletion(): Promise<boolean> {
     if (this.#undeleted === undefined) return false;

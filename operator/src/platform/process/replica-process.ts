@@ -86,7 +86,7 @@ export class ReplicaProcess {
     return this.#waiting;
   }
 
-  /** Whether the replica has answered since its last start. If it is silent later, it hangs and is not starting. */
+  /** Whether the replica has answered since its last start. Until then it counts as starting. */
   get hasAnswered(): boolean {
     return this.#hasAnswered;
   }
