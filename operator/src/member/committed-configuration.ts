@@ -3,7 +3,7 @@ interface Status {
   readonly commitIndex: bigint;
 }
 
-/** The field of a member's report for its configuration. Empty if a later leader could still replace that configuration. */
+/** `configurationIndex` for a member's report. Left out until the configuration is committed: a later leader could replace it. */
 export function committedConfiguration({ configurationIndex, commitIndex }: Status): {
   readonly configurationIndex?: bigint;
 } {

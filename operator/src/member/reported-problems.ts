@@ -10,7 +10,7 @@ interface Status {
 
 /**
  * The fields of a member's report that follow from its problems. Leaked pages are left out: the store serves as before, and
- * the replica repairs it without the operator.
+ * the replica reclaims them without the operator.
  */
 export function reportedProblems(status: Status): Partial<Report & { kind: "member" }> {
   const full = fullnessOf(status);

@@ -30,7 +30,7 @@ export function planBootstrap(view: View): Outcome {
   return waitForBlankDisks(view, steps) ?? bootstrapFirst(view);
 }
 
-/** undefined: all disks are blank, and no process has to be started. */
+/** Waits until every slot has a process and reports a blank disk. undefined: the wait is over. */
 function waitForBlankDisks(view: View, steps: readonly Step[]): Outcome | undefined {
   const unasked = Array.from({ length: slotsToAsk(view) }, (_, index) => index).filter(
     (index) => view.slot(index)?.report.kind !== "blank",
@@ -122,7 +122,7 @@ function confirmBootstrap(view: View, bootstrap: BootstrapStatus): Outcome {
     ({ report }) => report.kind === "blank" && report.memberId === memberId,
   );
   if (slot === undefined) return bootstrapMemberMissing(view, bootstrap, steps);
-  // The status and this disk may be copies from before the bootstrap, and the other disks may have the cluster.
+  // If the status and this disk were restored to a time before the bootstrap, the other disks have the cluster.
   const waiting = waitForBlankDisks(view, steps);
   if (waiting !== undefined) return waiting;
   const reason = `bootstrap cluster ${clusterId} in slot ${slot.index}`;
@@ -178,13 +178,13 @@ function adopt(view: View, steps: readonly Step[]): Outcome {
 }
 
 /**
- * The silent disks that an adoption waits for. They belong to no member of the cluster that has answered first, so they
- * may have the cluster that is wanted. A lost disk is waited for only until the deadline for replacements, unless the
- * adopted store would delete it.
+ * The silent slots that an adoption waits for. Their disks belong to no member of the cluster that answered first, and
+ * may have another cluster. The wait ends at the deadline for replacements. It has no end for a claim that had another
+ * cluster, or that the adopted store would delete.
  */
 function unreadDisks(view: View): readonly number[] {
   const { status, spec, now } = view.input;
-  // The store has begun its cluster itself, when all disks were blank.
+  // All disks were blank when this store began its bootstrap or restore.
   if (status.bootstrap !== undefined || status.restore !== undefined) return [];
   return slotsWithDisks(view).filter((index) => {
     const slot = view.slot(index)!;

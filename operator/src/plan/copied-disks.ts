@@ -27,8 +27,8 @@ export function explainCopiedDisks(view: View): readonly Finding[] {
 
 /**
  * Reports a leader whose disk went back to a time before other members joined. It can elect itself without them, and the
- * planners would reset their disks as those of removed members. Replicas are asked before the leader, so the configuration
- * of a true leader is never older than theirs.
+ * planners would reset their disks as those of removed members. The operator reads the leader's configuration last, so
+ * a change of members between the reads can't make the leader seem outdated.
  */
 export function explainOutdatedLeader(view: View): readonly Finding[] {
   const { configuration } = view;
@@ -47,7 +47,7 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
 }
 
-/** Reports members that also run outside of the store's slots, where only the other members see them. */
+/** Reports members that have a second process outside of the store. The operator learns of it from the refused replica. */
 export function findOtherProcesses(view: View): readonly Finding[] {
   const shared = sharedIds(view);
   return orderedSlots(view).flatMap(({ index, report }) => {
@@ -59,7 +59,7 @@ export function findOtherProcesses(view: View): readonly Finding[] {
   });
 }
 
-/** The disks of removed members are left out, because a reset gives each of them a new id. */
+/** The member ids that several slots report. Removed members are left out, because a reset gives each disk a new id. */
 function sharedIds(view: View): ReadonlyMap<string | undefined, readonly Slot[]> {
   const slots = orderedSlots(view).filter(
     ({ report }) => report.kind === "member" || report.kind === "blank",

@@ -189,7 +189,7 @@ export type Report =
       readonly certificateProblems?: readonly CertificateProblem[];
       /** The other voters to which this member has no connection, also those that are down. */
       readonly disconnectedVoters?: readonly MemberId[];
-      /** The replica has told its identity, but not its status. */
+      /** The replica answered the call for its identity, but not the call for its status. */
       readonly lacksStatus?: boolean;
       /** The index of the member's configuration, if the member knows that it is committed. */
       readonly configurationIndex?: bigint;

@@ -16,7 +16,7 @@ import {
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
-import { describeSlots, restoreFailureNote, startSlots } from "./slots.ts";
+import { describeSlots, restoreFailureNote, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   clusterIdsOf,
@@ -155,6 +155,8 @@ function replaceDisk({ index: slot, claim, replica, ...rest }: Slot, reason: str
 
 /** Explains why there is no plan yet. */
 function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outcome {
+  const unread = awaited.length + disks.length === 0 ? startUnreadDisks(view, what) : undefined;
+  if (unread !== undefined) return unread;
   if (view.input.spec.recover === undefined || awaited.length + disks.length === 0) {
     const text =
       "Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again";
@@ -181,6 +183,20 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
         ]),
   ];
   return { steps: updateMute(view, mute), findings: [majorityLost([what, ...advice].join(". "))] };
+}
+
+/**
+ * Starts the wanted slots that have a disk and no process. Such a disk may be the copy of a member's disk that a person
+ * kept while the store was stopped. undefined: there is no such slot.
+ */
+function startUnreadDisks(view: View, what: string): Outcome | undefined {
+  const unread = slotsWithDisks(view).filter(
+    (index) => index < view.input.spec.replicas && !view.slot(index)!.kept,
+  );
+  if (unread.length === 0) return undefined;
+  const steps = startSlots(view, Math.max(...unread) + 1, "the disk in this slot may belong to a member");
+  const message = `${what}. The data may still be in ${describeSlots(view, unread)}, which the operator checks now`;
+  return { steps, findings: [majorityLost(message)] };
 }
 
 /** A log without its store can't be recovered. The replica can still fetch the store from another disk that is left. */

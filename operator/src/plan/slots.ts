@@ -54,9 +54,13 @@ function memberSlots(view: View): readonly number[] {
 
 /** While the configuration is unknown, starts the replicas that existed before, and no new ones. */
 export function planKnownProcesses(view: View): Outcome {
+  const { spec, status } = view.input;
+  // A leader on an old copy of its disk reports too few members, but does not lower `settledReplicas`.
+  const settled = Math.min(status.settledReplicas ?? 0, spec.replicas);
   const known = [
     ...view.input.slots.filter(({ kept }) => kept).map(({ index }) => index),
-    ...(view.input.status.members ?? []).flatMap(({ slot }) => slot ?? []),
+    ...(status.members ?? []).flatMap(({ slot }) => slot ?? []),
+    ...slotsWithDisks(view).filter((index) => index < settled),
     ...memberSlots(view),
   ];
   // Until a leader has reported the members, any disk may be needed to elect one.

@@ -53,8 +53,8 @@ function slotsOf(view: View, clusterId: string): readonly Slot[] {
 }
 
 /**
- * The next value of `status.foreignClaims`. Only a running replica can report its cluster, and claims are deleted after
- * their replicas have ended. If the store has no cluster of its own yet, the claims of all clusters count.
+ * The next value of `status.foreignClaims`. The status has to remember these claims, because a replica that has ended
+ * can't report its cluster. If the store has no cluster of its own yet, the claims of all clusters are listed.
  */
 export function foreignClaimsOf(view: View): readonly string[] {
   const { status } = view.input;

@@ -29,7 +29,7 @@ export function viewFromInput(input: PlanInput): View {
   const { configuration } = input;
   const slots = new Map(input.slots.map((slot) => [slot.index, slot]));
   const reportedAt = new Map<MemberId, number>();
-  // Of several copies of one disk, the last in this order counts: the lowest slot that the peers don't refuse.
+  // If several slots have copies of one disk, the lowest slot that the peers accept wins, because it is sorted last.
   const byPreference = input.slots.toSorted(
     (a, b) => Number(isRefused(b)) - Number(isRefused(a)) || b.index - a.index,
   );

@@ -39,7 +39,7 @@ const progressing = {
     meaning:
       "Before the operator bootstraps a cluster, every replica has to report an empty disk. If a disk has a cluster, the operator takes that cluster over.",
     action:
-      "If it lasts: the message names the slots that have not answered, and why their pods don't run. After `spec.replicas` was lowered, slots above it are asked as long as they have a volume, because it may hold a cluster. If they can't answer and their volumes are certainly empty, which they may not be [after a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane): delete the resource and these claims, and apply the resource again.",
+      "If it lasts: the message names the slots that have not answered, and why their pods don't run. After `spec.replicas` was lowered, slots above it are asked as long as they have a volume, because it may hold a cluster. If they can't answer and their volumes are certainly empty: delete the resource and these claims, and apply the resource again. [After a restore of the control plane](../guide/troubleshooting.md#after-a-restore-of-the-control-plane), the volumes may have data although the store seems new.",
   },
   Bootstrapping: { meaning: "The cluster is being bootstrapped on one member." },
   Restoring: {
@@ -58,7 +58,7 @@ const progressing = {
     meaning:
       "The volumes hold a cluster already. The operator waits for its leader and takes the members from it. It also waits for disks that belong to none of these members, because they may have another cluster.",
     action:
-      "If it lasts: a majority of that cluster's volumes has to be there. Look for missing claims. When every disk has answered and there has been no leader for five minutes, `Available` and `Degraded` have `NoQuorum` and name the slots whose disks hold no member. The wait for other disks ends after `spec.replacement.afterSeconds`, except for a claim that `whenScaled: Delete` would delete, or that had another cluster: make its pod run, or delete claim and pod if you don't need the data.",
+      "If it lasts: a majority of that cluster's volumes has to be there. Look for missing claims. When every disk has answered and there has been no leader for five minutes, `Available` and `Degraded` have `NoQuorum` and name the slots whose disks hold no member. The wait for other disks ends after `spec.replacement.afterSeconds`. It does not end for a claim that had another cluster, or that `whenScaled: Delete` would delete: make its pod run, or delete claim and pod if you don't need the data.",
   },
   ScalingOut: {
     meaning: "New members are being added. They get their votes together, when all have caught up.",
@@ -387,13 +387,13 @@ const degraded = {
     meaning:
       "Two replicas run as the same member, because a volume was cloned or restored beside its original. If both are in this store, the operator touches nothing. A new member needs an empty volume.",
     action:
-      "If the message names a pod of this store that the other members refuse, delete its claim and the pod, even if it has the original: it may lack acknowledged writes. If the other process runs outside of the store, first check that the other members are a healthy majority, and stop that process, too. Copies of a store's only voter all serve: stop the clients, save the keys of each pod with `rstore export --serializable`, [check the files](../guide/running.md#check-an-export), and keep one claim.",
+      "If the message names a replica that the other members refuse, delete its claim and its pod. Do so even if it has the original volume, because it may lack acknowledged writes. If the second process runs outside of the store, first check that the other members are a healthy majority, and stop that process. If the message names no refused replica, each copy may have writes that the others lack: stop the clients, save the keys of each pod with `rstore export --serializable`, and [check the files](../guide/running.md#check-an-export). Then delete claim and pod of all copies but one.",
   },
   LeaderOutdated: {
     meaning:
-      "A volume was restored to a time before other members joined, and its replica leads without them. It serves old keys, and the other members don't get its writes. The operator touches nothing.",
+      "A volume was restored to a time before other members joined, and its replica leads without them. It serves old keys, and the other members don't get its writes. The operator touches nothing. If the newer members elect a leader, the operator may go on with them and replace the old copy, without the writes to that copy.",
     action:
-      "Stop the clients. To keep what they have written to the old copy, run `rstore export --serializable` in the leader's pod, and [check the file](../guide/running.md#check-an-export). Then delete claim and pod of each member that has an old copy. Until the newer members have a leader, the status may say `MajorityLost`: make their pods run, and keep their claims. To go back to the old state instead, delete claims and pods of the newer members.",
+      "Stop the clients. To keep what they have written to the old copy, run `rstore export --serializable` in the leader's pod, and [check the file](../guide/running.md#check-an-export). Then delete claim and pod of each member that has an old copy. Until the newer members have a leader, the status may say `MajorityLost`: make their pods run, and keep their claims. If they are no majority, [recover the store](../guide/backup.md#go-on-on-kubernetes) from one of their disks. To go back to the old state instead, delete claims and pods of the newer members.",
   },
   TwoClusters: {
     meaning:

@@ -81,3 +81,39 @@ steps: []
 conditions:
   Progressing: "True CatchingUp: new members are catching up: slot 1"
   Degraded: "True MembersMissing: 1 of 2 members: new ones are being added"
+---
+title: "a stopped store starts the newer members, although the status has only the members of an old copy"
+given:
+  spec: { replicas: 3, recover: {} }
+  status: { settledReplicas: 3, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: silent 5 }, { says: silent 5, kept: false, replica: none }, { says: silent 5, kept: false, replica: none } ]
+steps:
+  - "startSlot 1 # the slot had a member"
+  - "startSlot 2 # the slot had a member"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "the copy that a person has kept is started before the data counts as lost"
+given:
+  spec: { replicas: 2, recover: {} }
+  status: { settledReplicas: 1, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: blank a2 }, { says: silent 5, kept: false, replica: none } ]
+steps:
+  - "startSlot 1 # the disk in this slot may belong to a member"
+conditions:
+  Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. The data may still be in slot 1, which the operator checks now"
+---
+title: "a kept claim above the wanted slots is not started when the data is lost"
+given:
+  spec: { replicas: 1, recover: {} }
+  status: { settledReplicas: 2, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: blank a2 }, { says: silent 5, kept: false, replica: none } ]
+steps: []
+conditions:
+  Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again"
