@@ -9,17 +9,15 @@ import { isConfigured, isRefused, orderedSlots, reportedId, type View } from "./
  * member: they would count the copy as a voter, and could remove the member whose original serves.
  */
 export function explainCopiedDisks(view: View): readonly Finding[] {
-  return [...sharedIds(view)].map(([id, slots]) => {
+  return [...copiesByMember(orderedSlots(view))].map(([id, slots]) => {
     const serving = slots.filter((slot) => slot.replica?.ready === true && !isRefused(slot));
-    const refused = slots.filter(isRefused);
     const danger =
       serving.length > 1
         ? "Clients can reach more than one of them, and may miss what they have written. "
         : "";
-    const text =
-      serving.length === 1 && refused.length === slots.length - 1
-        ? `Nothing is changed until you delete claim and pod of ${slotsOf(view, refused)}, which the other members refuse`
-        : "Nothing is changed until only one of these claims is left";
+    const text = hasOneAcceptedCopy(slots)
+      ? `Nothing is changed until you delete claim and pod of ${slotsOf(view, slots.filter(isRefused))}, which the other members refuse`
+      : "Nothing is changed until only one of these claims is left";
     const problem = `the disks in ${slotsOf(view, slots)} are copies of one disk, that of member ${id}. ${danger}`;
     return troubleWithAdvice("DiskCopied", problem, { code: "choose-copy", text });
   });
@@ -49,7 +47,7 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
 
 /** Reports members that have a second process outside of the store. The operator learns of it from the refused replica. */
 export function findOtherProcesses(view: View): readonly Finding[] {
-  const shared = sharedIds(view);
+  const shared = copiesByMember(orderedSlots(view));
   return orderedSlots(view).flatMap(({ index, report }) => {
     if (report.kind !== "member" || report.otherProcess === undefined || shared.has(report.memberId))
       return [];
@@ -59,12 +57,16 @@ export function findOtherProcesses(view: View): readonly Finding[] {
   });
 }
 
-/** The member ids that several slots report. Removed members are left out, because a reset gives each disk a new id. */
-function sharedIds(view: View): ReadonlyMap<string | undefined, readonly Slot[]> {
-  const slots = orderedSlots(view).filter(
-    ({ report }) => report.kind === "member" || report.kind === "blank",
-  );
-  return new Map([...Map.groupBy(slots, reportedId)].filter(([, copies]) => copies.length > 1));
+/** Groups the slots that report the same member id. Removed members are left out, because a reset gives each disk a new id. */
+export function copiesByMember(slots: readonly Slot[]): ReadonlyMap<string | undefined, readonly Slot[]> {
+  const reporting = slots.filter(({ report }) => report.kind === "member" || report.kind === "blank");
+  return new Map([...Map.groupBy(reporting, reportedId)].filter(([, copies]) => copies.length > 1));
+}
+
+/** Whether one of the copies is ready, and the other members refuse all the rest. */
+export function hasOneAcceptedCopy(copies: readonly Slot[]): boolean {
+  const accepted = copies.filter((slot) => !isRefused(slot));
+  return accepted.length === 1 && accepted[0]?.replica?.ready === true;
 }
 
 function slotsOf(view: View, slots: readonly Slot[]): string {

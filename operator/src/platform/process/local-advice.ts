@@ -1,5 +1,6 @@
 import { shellWord } from "@rstore/proto/program/shell-word";
 import type { MemberId } from "../../api/v1alpha1/types.ts";
+import { copiesByMember, hasOneAcceptedCopy } from "../../plan/copied-disks.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { AdviceCode, Finding } from "../../plan/outcome.ts";
 import { hasLostStore, isRefused, reportedId } from "../../plan/view.ts";
@@ -55,12 +56,11 @@ function mayBeRecovered(slot: Slot): boolean {
   return kept && claim !== undefined && report.kind !== "blank" && report.kind !== "removed";
 }
 
-/** Names directories only if the other members have chosen a copy. Otherwise each copy may have writes of its own. */
+/** Names the directories that the other members refuse. Without such a refusal, any copy may have writes that the rest lack. */
 function chooseCopy(context: AdviceContext): string {
-  const known = context.slots.filter(({ report }) => report.kind === "member" || report.kind === "blank");
-  const groups = [...Map.groupBy(known, reportedId).values()].filter((group) => group.length > 1);
+  const groups = [...copiesByMember(context.slots).values()];
   const copies = groups.flat();
-  if (groups.every(hasChosenCopy)) {
+  if (groups.every(hasOneAcceptedCopy)) {
     const refused = copies.filter(isRefused).map(({ index }) => context.dataDir(index));
     return `Stop the store, move away ${refused.join(" and ")}, which the other members refuse, and start the store again`;
   }
@@ -68,11 +68,6 @@ function chooseCopy(context: AdviceContext): string {
   const withKeys = copies.filter(({ report }) => report.kind === "member");
   if (withKeys.length === 0) return `Stop the store, ${keepOne}`;
   return `Each copy may have writes that the others lack. ${saveKeys(withKeys, context)}. Then stop the store, ${keepOne}`;
-}
-
-function hasChosenCopy(copies: readonly Slot[]): boolean {
-  const accepted = copies.filter((slot) => !isRefused(slot));
-  return accepted.length === 1 && accepted[0]?.replica?.ready === true;
 }
 
 function keepNewerMembers(context: AdviceContext): string {
