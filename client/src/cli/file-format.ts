@@ -21,7 +21,7 @@ export const unpackAdvice = {
   compressed: "is a compressed file: unpack it first",
 } as const;
 
-/** Recognizes a file by its first bytes. Undefined for all other files, such as an export. */
+/** Returns the format that the first bytes of a file show, or undefined if it is no `FileFormat`, as for an export. */
 export function fileFormatOf(start: Uint8Array): FileFormat | undefined {
   const bytes = Buffer.from(start.subarray(0, FORMAT_MAX_BYTES));
   // A tar archive begins with the name of its first file, which may look like another magic number.

@@ -1,7 +1,7 @@
 import { problemPhrases } from "@rstore/proto/words/problems";
 import type { CertificateProblem, Report } from "../plan/observation.ts";
 
-/** The part of a replica's status that names its problems. */
+/** The fields of a replica's status that `reportedProblems` reads. */
 interface Status {
   readonly problems: readonly string[];
   readonly storeBytesUsed: bigint | number;
@@ -31,7 +31,7 @@ export function reportedProblems(status: Status): Partial<Report & { kind: "memb
   };
 }
 
-/** A full disk is reported as a problem. The replica alone knows its limit, which depends on the disk's size. */
+/** Only the replica can tell when its disk is almost full, because the threshold depends on the size of the disk. */
 function fullnessOf(status: Status): "quota" | "disk" | undefined {
   if (hasProblem(status, "diskAlmostFull")) return "disk";
   const { storeBytesQuota, storeBytesUsed } = status;

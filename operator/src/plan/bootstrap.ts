@@ -43,7 +43,7 @@ function waitForBlankDisks(view: View, steps: readonly Step[]): Outcome | undefi
 
 /**
  * Whether a disk has the data of a cluster that status does not record, except for the first member of a bootstrap.
- * If so, the operator must not bootstrap, and must not report an empty store, whose claims a person might delete.
+ * The operator then must not bootstrap. Nor may it report the store as empty, because a person might then delete the claims.
  */
 export function hasEarlierCluster({ input }: View): boolean {
   const first = input.status.bootstrap?.memberId;

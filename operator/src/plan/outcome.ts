@@ -46,7 +46,7 @@ export function trouble(reason: Reason, message: string): Finding {
   return { level: "trouble", reason, message };
 }
 
-/** A trouble whose message is `before`, the advice and `after`. */
+/** Creates a finding of the level `trouble`. Its message joins `before`, the text of the advice and `after`. */
 export function troubleWithAdvice(reason: Reason, before: string, advice: Advice, after = ""): Finding {
   return { ...trouble(reason, before + advice.text + after), advice };
 }

@@ -81,7 +81,7 @@ export function reportedId(slot: Slot | undefined): MemberId | undefined {
     : report.memberId;
 }
 
-/** Whether the other members refuse the replica, as an old copy or as a second process of its member. */
+/** Whether the other members refuse the replica, because its disk is an old copy or another process runs as the same member. */
 export function isRefused({ report }: Slot): boolean {
   return report.kind === "member" && (report.refused === true || report.otherProcess !== undefined);
 }

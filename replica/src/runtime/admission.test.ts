@@ -105,12 +105,12 @@ describe("a replica that asks for a place", () => {
   });
 });
 
-describe("a replica that asks for a place near the limits", () => {
+describe("a replica that joins near the limits of 9 voters and 16 members", () => {
   const voters = (count: number) =>
     Array.from({ length: count }, (_, index) => [index + 1, "voter", true] as const);
   const learnersIn = (plan: string[] | undefined) => plan?.filter((one) => one.startsWith("learner"));
 
-  test("gets its vote together with as many others as there are votes left", () => {
+  test("is promoted together with other learners until there are 9 voters", () => {
     const listing = listingOf(
       ...voters(7),
       [8, "learner", true],
@@ -120,13 +120,13 @@ describe("a replica that asks for a place near the limits", () => {
     expect(learnersIn(planFor(10, listing, { others: [8, 9] }))).toEqual(["learner 9"]);
   });
 
-  test("learns why it stays a learner when all votes are taken", () => {
+  test("is refused a vote with the reason if the cluster has 9 voters", () => {
     expect(() => planFor(10, listingOf(...voters(9), [10, "learner", true]))).toThrow(
       "at most 9 voters: this replica stays a learner until a voter is removed",
     );
   });
 
-  test("takes the vote of its former self while another learner waits for a vote", () => {
+  test("replaces the voter whose disk it lost, although another learner waits for a vote", () => {
     const listing = listingOf(
       ...voters(8),
       [9, "voter", false],
@@ -139,7 +139,7 @@ describe("a replica that asks for a place near the limits", () => {
     expect(() => planFor(10, listing, { others: [19] })).toThrow("at most 9 voters");
   });
 
-  test("learns how to make room when all places are taken", () => {
+  test("is refused with the advice to remove a learner if the cluster has 16 members", () => {
     const gone = (count: number) =>
       Array.from({ length: count }, (_, index) => [10 * (index + 1), "learner", false] as const);
     expect(planFor(2, listingOf(...voters(1), ...gone(14)))).toHaveLength(16);

@@ -116,8 +116,8 @@ export class Admissions {
 /**
  * The next configuration towards a vote for the newcomer. Undefined if there is nothing to change now.
  *
- * All replicas that have caught up get their votes together, up to `VOTERS_MAX`. With an even number of voters the cluster
- * would tolerate no more failures than with one voter less, so it waits a while for a further one.
+ * Learners that have caught up are promoted in one change, until there are `VOTERS_MAX` voters. An even number of voters
+ * tolerates no more failures than one voter less, so such a change waits up to `TOGETHER_MAX_MS` for another learner.
  *
  * A server that lost its disk comes back with a new id under its old name and address. It takes the place of its former
  * self, which can't return.

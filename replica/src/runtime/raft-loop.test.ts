@@ -306,7 +306,7 @@ describe("RaftLoop, after the installation of a snapshot,", () => {
     expect(three.applied.map(({ index }) => index)).toEqual([10n]);
   });
 
-  test("fails the writes that it proposed as leader and that the snapshot covers (openraft#1762)", async () => {
+  test("fails a former leader's pending writes whose entries the snapshot covers (openraft#1762)", async () => {
     const three = new LoopHarness(ids);
     await three.elect();
     for (const type of ["PreVoteResponse", "RequestVoteResponse"] as const) {

@@ -459,7 +459,7 @@ it("old backups are deleted, except those of other clusters in the same place", 
   );
 });
 
-it("a refused deletion is a problem until a retry succeeds, and only that retry reads the full copy again", async () => {
+it("a refused deletion is reported until a retry succeeds, and failed retries don't read the full copy", async () => {
   const target = new MemoryTarget();
   for (const revision of [1, 2, 3]) {
     const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision, timeMs: revision };

@@ -13,7 +13,7 @@ interface PrunerOptions {
   readonly progress: () => void;
 }
 
-/** Deletes the backups that `--follow` no longer keeps. A failed deletion is a problem, because the backups then grow without a limit. */
+/** Deletes the backups that are older than `--keep`. Reports a failed deletion in the state, because the backups would fill their target. */
 export class Pruner {
   readonly #target: BackupTarget;
   readonly #options: PrunerOptions;
@@ -25,7 +25,7 @@ export class Pruner {
     this.#options = options;
   }
 
-  /** Deletes only backups of this cluster. Others that write to the same place may keep theirs for longer. */
+  /** Deletes only the backups of `clusterId`. Another cluster may share the target, and keep its backups for longer. */
   async prune(clusterId: string | undefined): Promise<void> {
     const { keepMs, state, say, progress } = this.#options;
     const entries = await this.#target.list();

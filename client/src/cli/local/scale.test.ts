@@ -20,7 +20,7 @@ test.skipIf(announced(noFullDevice))("scale names the folder whose disk is full"
   });
 });
 
-test("the progress has a message once, although a replacement is in two conditions", () => {
+test("the progress line shows a message only once if two conditions have it", () => {
   const message = "replace a by b (slot 0)";
   const conditions = ["Progressing", "Degraded"].map((type) => ({ type, status: "True", message }));
   const resource = { metadata: { generation: 2 }, status: { observedGeneration: 2, conditions } };

@@ -117,19 +117,19 @@ test("the advice for copies of one directory names the copy that the members ref
   );
 });
 
-test("the advice for copies that all serve saves the keys of each before one is chosen", () => {
+test("the advice for copies that all serve is to export the keys of each copy first", () => {
   expect(adviceFor(["member a", "member a"], {})).toMatch(
     /`rstore export --serializable --endpoints http:\/\/r0 r0.jsonl`.*http:\/\/r1 r1.jsonl`.*all but one/,
   );
 });
 
-test("the advice for copies of a blank directory saves no keys", () => {
+test("the advice for copies of a blank directory has no export", () => {
   const advice = adviceFor(["blank a", "blank a"], { status: { clusterId: null } } as unknown as Scenario);
   expect(advice).toContain("Stop the store, move away all but one");
   expect(advice).not.toContain("export");
 });
 
-test("the advice for an outdated leader saves its keys, and keeps the newer members", () => {
+test("the advice for a leader on an old directory is to export its keys and move that directory away", () => {
   const slots = [{ says: "leaderless b", configured: 7 }, { says: "member a" }];
   expect(adviceFor(["", ""], { slots, configuration: { voters: "a", leader: "a", index: 1 } })).toMatch(
     /--endpoints http:\/\/r1 r1.jsonl`.*move away \/s\/replica-1, and start the store again/,
