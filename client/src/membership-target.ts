@@ -54,6 +54,14 @@ export function countVoters(members: readonly Pick<Member, "kind">[]): number {
   return members.filter(({ kind }) => kind === "voter").length;
 }
 
+export type VoterChange = Required<Pick<MemberChange, "remove" | "promote">>;
+
+/** The ids of the voters after the change. Those to promote need not be members yet. */
+export function votersAfter({ members }: MemberList, { remove, promote }: VoterChange): bigint[] {
+  const staying = members.filter(({ id, kind }) => kind === "voter" && !remove.includes(id));
+  return [...new Set([...staying.map(({ id }) => id), ...promote])];
+}
+
 /** Whether no change is in progress. */
 export function isSettled(list: MemberList): boolean {
   return !list.joint && list.committed;

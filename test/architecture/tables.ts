@@ -101,7 +101,11 @@ export const folders: readonly Folder[] = [
     types: ["replica/src/runtime", "replica/src/transport"],
   },
   // Its tests derive random schedules from a seed.
-  { name: "replica/src/raft", imports: [...base, "proto/testing/seeded-random.ts"], pure: true },
+  {
+    name: "replica/src/raft",
+    imports: [...base, "proto/src/words/limits.ts", "proto/testing/seeded-random.ts"],
+    pure: true,
+  },
   {
     name: "replica/src/mvcc",
     imports: [...base, "proto/src/words/limits.ts"],

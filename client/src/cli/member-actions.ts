@@ -16,6 +16,7 @@ import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
+import { refuseTooManyMembers, refuseTooManyVoters } from "./member-limits.ts";
 import { refuseWithoutSuccessor, waitForSuccessor, warnOfMissingLinks } from "./missing-links.ts";
 import { table } from "./output.ts";
 
@@ -122,6 +123,7 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.length === 0) return printList(context, list);
     if (flags.learner === true) {
+      refuseTooManyMembers(list, [newcomer.id]);
       context.progress(`adding ${newcomer.name} as learner`);
       await changeConfiguration(client, { learners: [newcomer] }, changeOptions(context, flags.wait));
       const { members } = await printListAfterChange(context, client);
@@ -188,6 +190,8 @@ async function changeVoters(
 ): Promise<void> {
   const { add, remove } = replacement;
   const change = { remove, promote: add.map(({ id }) => id) };
+  refuseTooManyVoters(list, change);
+  refuseTooManyMembers(list, change.promote);
   await refuseWithoutSuccessor(context, list, change);
   const beforePromotion = () => waitForSuccessor(context, client, change, timeoutMs);
   await replaceMembers(client, replacement, { ...changeOptions(context, timeoutMs), beforePromotion });
@@ -319,6 +323,7 @@ export async function changeMembers(
     const present = await client.listMembers();
     const ids = texts.map((text) => memberFrom(present, text).id);
     if (change === "remove") await refuseWithoutSuccessor(context, present, { remove: ids, promote: [] });
+    else refuseTooManyVoters(present, { remove: [], promote: ids });
     await changeConfiguration(client, { [change]: ids }, changeOptions(context, timeoutMs));
     const changed = await printListAfterChange(context, client);
     if (change === "promote") await warnOfMissingLinks(context, changed);

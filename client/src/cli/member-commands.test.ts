@@ -334,6 +334,38 @@ test("set makes exactly the named members voters in one joint change", async () 
   ]);
 });
 
+/** Adds members until the cluster has these numbers. They are named m10, m11 and so on. */
+function growTo(voters: number, learners: number): void {
+  for (let id = 10n; members.length < voters + learners; id++) {
+    const kind = members.length < voters ? MemberKind.VOTER : MemberKind.LEARNER;
+    members.push({ ...voter(id, `m${id}`, `http://m${id}:1`), kind });
+  }
+}
+
+test.each([
+  ["add --peer-url NEW", 1, "10 voters, and the limit is 9"],
+  ["add --peer-url NEW --replace m16", 1, "10 voters, and the limit is 9"],
+  ["promote m16", 1, "10 voters, and the limit is 9"],
+  ["set a b c m10 m11 m12 m13 m14 m15 NEW", 1, "10 voters, and the limit is 9"],
+  ["add --peer-url NEW --learner", 7, "17 together, and the limit is 16"],
+  ["add --peer-url NEW --replace c", 7, "17 together, and the limit is 16"],
+  ["set a b NEW", 7, "17 together, and the limit is 16"],
+])(
+  "%s is refused before any change in a cluster of 9 voters and %i learners",
+  async (words, learners, text) => {
+    growTo(9, learners);
+    const refused = await rstore("member", ...words.replace("NEW", newcomer.url).split(" "));
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining(text) });
+    expect(changes).toEqual([]);
+  },
+);
+
+test("a voter is replaced in a cluster of 9 voters and 15 members", async () => {
+  growTo(9, 6);
+  expect((await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).code).toBe(0);
+  expect(shapes().at(-1)).toContain("d:voter");
+});
+
 test("set reports only the steps that are needed", async () => {
   members.push(voter(4n, "d", newcomer.url));
   const unchanged = await rstore("member", "set", "a", "b", "c", newcomer.url);

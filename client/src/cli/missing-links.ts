@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
+import { type VoterChange, votersAfter } from "../membership-target.ts";
 import type { Member, MemberList } from "../types.ts";
 import { statusForCheck } from "./ask-replicas.ts";
 import type { CommandContext } from "./context.ts";
@@ -10,11 +11,6 @@ import { CliError, exitCodes } from "./exit-codes.ts";
 const dialMaxMs = 3_000;
 const pollMs = 200;
 const advice = "check firewalls, DNS and certificates for the peer ports";
-
-interface VoterChange {
-  readonly remove: readonly bigint[];
-  readonly promote: readonly bigint[];
-}
 
 interface MissingLink {
   readonly from: Member;
@@ -59,11 +55,6 @@ async function lastingHarm(
 
 function isActive({ progress }: Member): boolean {
   return progress?.active !== false;
-}
-
-function votersAfter({ members }: MemberList, { remove, promote }: VoterChange): bigint[] {
-  const staying = members.filter(({ id, kind }) => kind === "voter" && !remove.includes(id));
-  return [...new Set([...staying.map(({ id }) => id), ...promote])];
 }
 
 /** Whether these voters could elect a leader without the present one. Those that are no members yet count as running. */

@@ -1,4 +1,4 @@
-import { MEMBERS_MAX, VOTERS_MAX } from "../raft/confchange/configuration.ts";
+import { MEMBERS_MAX, VOTERS_MAX } from "@rstore/proto/words/limits";
 import { type JoinToken, withInvitation, withoutInvitation } from "./invitations.ts";
 import {
   type CallOptions,

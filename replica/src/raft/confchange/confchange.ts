@@ -1,5 +1,6 @@
+import { MEMBERS_MAX, VOTERS_MAX } from "@rstore/proto/words/limits";
 import type { Configuration, MemberId, TargetConfiguration } from "../types.ts";
-import { ascending, CONTEXT_MAX_BYTES, isJoint, MEMBERS_MAX, VOTERS_MAX } from "./configuration.ts";
+import { ascending, CONTEXT_MAX_BYTES, isJoint } from "./configuration.ts";
 
 /** Why a target configuration is invalid for every cluster, or undefined when it is valid. */
 export function invalidTarget(target: TargetConfiguration): string | undefined {

@@ -1,8 +1,6 @@
 import type { Configuration, MemberId } from "../types.ts";
 
-/** Limits on a configuration; a target beyond them is refused. */
-export const VOTERS_MAX = 9;
-export const MEMBERS_MAX = 16;
+/** A target with a longer context is refused. */
 export const CONTEXT_MAX_BYTES = 64 * 1024;
 
 /** The configuration of a member that has not joined a cluster yet. */
