@@ -126,9 +126,10 @@ export const processMessages = defineMessages({
   },
   "replica.leave.failed": {
     level: "warn",
-    text: "could not leave the cluster and stays a member: {why}",
+    text: "could not leave the cluster: {why}",
     fields: { why: "the last refusal or failure" },
-    meaning: "With `--leave`, the replica tried to leave before it stopped.",
+    meaning:
+      "With `--leave`, the replica tried to leave before it stopped. It stays a member, unless a request that got no answer takes effect later.",
     action: "`rstore member remove MEMBER` if it does not come back.",
   },
   "replica.removed": {

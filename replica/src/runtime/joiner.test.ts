@@ -63,6 +63,25 @@ test("a replica that got its vote just before a crash says so once, when it has 
   expect(record.mock.calls).toEqual([["replica.joined", {}]]);
 });
 
+test.each([
+  ["deletes the mark if it is still a member", { members: [{ id: 4n }], committed: true }, 1],
+  ["keeps the mark during a joint change", { members: [{ id: 4n }], joint: true, committed: true }, 0],
+  ["keeps the mark while the configuration is not committed", { members: [{ id: 4n }] }, 0],
+  ["keeps the mark if it is no longer listed", { members: [{ id: 1n }], committed: true }, 0],
+  ["keeps the mark without a majority", undefined, 0],
+])("a voter that had asked to leave %s", async (_, listing, removals) => {
+  const api = {
+    identity: () => ({ ...identity, clusterId: 1n }),
+    status: () => ({ role: "follower" }),
+    listMembers: async () => listing ?? Promise.reject(new Error("no leader")),
+  };
+  const { joiner, clock, remove } = createJoiner(api, {}, 4n);
+  joiner.start();
+  await clock.idle(5_000);
+  joiner.stop();
+  expect(remove).toHaveBeenCalledTimes(removals);
+});
+
 test("a bootstrap is refused while another replica in --join is being bootstrapped (B3)", async () => {
   const bootstrapBeside = (other: object): Promise<void> =>
     createJoiner({ identity: () => identity }, { ...identity, ...other }).joiner.refuseSecondCluster(7n);

@@ -41,7 +41,7 @@ interface JoinerParts {
 
 /**
  * Asks a cluster for a place as long as this replica is blank or a learner. It remembers nothing, so it continues after a
- * crash at any point. It never creates a cluster, and resets only a member that has left by itself.
+ * crash at any point. It never creates a cluster, and resets only a member that has requested its own removal.
  */
 export class Joiner {
   readonly #parts: JoinerParts;
@@ -52,6 +52,8 @@ export class Joiner {
   #leaderPeerUrl = "";
   #next = 0;
   #hasLoggedVote = false;
+  /** Undefined until the file was read. */
+  #hasLeftMark: boolean | undefined;
   /** When a leader first answered that this replica, which is still blank, is a learner. */
   #addedMs: number | undefined;
   #nextCompareMs = 0;
@@ -130,7 +132,9 @@ export class Joiner {
       const isBlank = clusterId === 0n;
       if (!isBlank && role !== "learner") {
         // A member that is starting or recovering its store has a cluster and no role.
-        if (role !== "uninitialized") this.#logVote();
+        if (role === "uninitialized") return;
+        this.#logVote();
+        await this.#forgetFailedLeave(memberId);
         return;
       }
       this.#hasLoggedVote = false;
@@ -159,6 +163,20 @@ export class Joiner {
     if (this.#hasLoggedVote || api.answerState().leaderId === NO_MEMBER) return;
     this.#hasLoggedVote = true;
     log.record("replica.joined", {});
+  }
+
+  /** The previous process may have requested a removal that never took effect. A later removal by somebody else must last. */
+  async #forgetFailedLeave(memberId: MemberId): Promise<void> {
+    const { api, clock } = this.#parts;
+    this.#hasLeftMark ??= await this.#leftMark.names(memberId);
+    if (!this.#hasLeftMark) return;
+    const options = { minRevision: 0n, deadlineMs: clock.nowMs() + IDENTITY_MAX_MS };
+    // Without a majority the read fails, and the next turn repeats it.
+    const listing = await api.listMembers({ consistency: "linearizable", ...options }).catch(() => undefined);
+    if (listing === undefined || listing.joint || !listing.committed || this.#isStopped) return;
+    if (!listing.members.some(({ id }) => id === memberId)) return;
+    await this.#leftMark.remove();
+    this.#hasLeftMark = false;
   }
 
   /**

@@ -11,9 +11,9 @@ const refusal = "the change needs members that do not answer";
 const timeout = "no leader confirmed the read before its deadline";
 
 test.each([
-  ["the leader's refusal, although the deadline ends its last attempt", 500, refusal],
-  ["the timeout if no read succeeds", 60_000, timeout],
-])("a member that can't leave logs %s", async (_, readMs, why) => {
+  ["the leader's refusal, although the deadline ends its last attempt", 500, refusal, true],
+  ["the timeout if no read succeeds", 60_000, timeout, false],
+])("a member that can't leave logs %s", async (_, readMs, why, isRequested) => {
   const clock = new ManualClock();
   const record = vi.fn();
   const members = [1n, 2n, 3n].map((id) => ({ id, kind: "voter", peerUrl: `http://${id}.example` }));
@@ -35,7 +35,7 @@ test.each([
     log: { record } as unknown as Logger,
   });
   await clock.idle(10_000);
-  expect(await leaving).toBe(false);
+  expect(await leaving).toBe(isRequested);
   expect(record).toHaveBeenCalledWith("replica.leave.failed", { why });
 });
 
@@ -70,4 +70,54 @@ test("a leader whose successor leaves too and gives leadership back chooses anot
   await clock.idle(10_000);
   expect(await leaving).toBe(true);
   expect(targets).toEqual([NO_MEMBER, 5n]);
+});
+
+/** Lets member 1 of the voters 1 and 2 leave. Returns the reason that it logs for its failure. */
+async function failureOf(api: object, listing: object = {}): Promise<unknown> {
+  const clock = new ManualClock();
+  const record = vi.fn();
+  const members = [1n, 2n].map((id) => ({ id, kind: "voter", peerUrl: `http://${id}.example` }));
+  const progress = members.map(({ id }) => ({ memberId: id, active: true, lagging: false }));
+  const leaving = leaveCluster({
+    api: {
+      identity: () => ({ clusterId: 9n }),
+      answerState: () => ({ memberId: 1n, leaderId: 2n }),
+      listMembers: async () => ({ members, progress, committed: true, ...listing }),
+      ...api,
+    } as unknown as ReplicaApi,
+    call: (async () => {}) as unknown as CallPeerPort,
+    clock,
+    log: { record } as unknown as Logger,
+  });
+  await clock.settle();
+  await clock.idle(10_000);
+  await leaving;
+  return record.mock.calls.find(([id]) => id === "replica.leave.failed")?.[1].why;
+}
+
+test("a leader whose only successor gives leadership back keeps it for a while, so that the other can leave", async () => {
+  const transferLeadership = vi.fn(async () => ({ leaderId: 2n }));
+  const answerState = () => ({ memberId: 1n, leaderId: 1n });
+  expect(await failureOf({ answerState, transferLeadership })).toContain("gave leadership back");
+  expect(transferLeadership).toHaveBeenCalledTimes(4);
+});
+
+test("a member that can't leave during another change or an election logs that reason", async () => {
+  expect(await failureOf({}, { joint: true })).toBe("another membership change is in progress");
+  const answerState = () => ({ memberId: 1n, leaderId: NO_MEMBER });
+  expect(await failureOf({ answerState })).toBe("no leader is known");
+});
+
+test("a member whose removal the leader has confirmed logs no failure, although its disk does not know yet", async () => {
+  expect(await failureOf({})).toBeUndefined();
+});
+
+test("the last voter stays until the change that removes the other voter is complete", async () => {
+  const last = { id: 1n, kind: "voter" };
+  const listMembers = vi
+    .fn(async (): Promise<object> => ({ members: [last], committed: true }))
+    .mockResolvedValueOnce({ members: [last, { id: 2n, kind: "outgoing" }], joint: true, committed: true })
+    .mockResolvedValueOnce({ members: [last], committed: false });
+  expect(await failureOf({ listMembers })).toBe("the last voter can't leave its cluster");
+  expect(listMembers).toHaveBeenCalledTimes(3);
 });

@@ -10,6 +10,8 @@ const LEAVE_MAX_MS = 8_000;
 const RETRY_MS = 200;
 /** An attempt with less time may fail only because of the deadline. Its error must not hide the earlier one. */
 const ATTEMPT_MIN_MS = 1_000;
+/** A successor that is leaving, too, gives leadership back and removes itself within this time. */
+const SUCCESSOR_LEAVES_MS = 2_000;
 
 interface LeavingParts {
   readonly api: Pick<ReplicaApi, "answerState" | "identity" | "listMembers" | "transferLeadership">;
@@ -19,22 +21,20 @@ interface LeavingParts {
 }
 
 /**
- * Removes this member from its cluster, and waits until its disk knows. If that does not succeed in time, it stays a
- * member that is down. Returns whether it has left. Never rejects.
+ * Removes this member from its cluster, and waits until its disk knows. Returns whether it has requested its removal. A
+ * request without an answer counts, too, because it may take effect after this process has ended. Never rejects.
  */
-export async function leaveCluster({ api, call, clock, log }: LeavingParts): Promise<boolean> {
+export async function leaveCluster(parts: LeavingParts): Promise<boolean> {
+  const { api, clock, log } = parts;
   const deadlineMs = clock.nowMs() + LEAVE_MAX_MS;
-  const successors = new Set<MemberId>();
+  const departure = new Departure(parts, deadlineMs);
   let why = "";
-  let isAsked = false;
   while (clock.nowMs() < deadlineMs) {
     const { clusterId, removedIndex } = api.identity();
-    if (clusterId === 0n) return false;
-    if (removedIndex !== undefined) return isAsked;
+    if (clusterId === 0n || removedIndex !== undefined) return departure.isRequested;
     const hasTime = deadlineMs - clock.nowMs() >= ATTEMPT_MIN_MS;
     try {
-      isAsked = true;
-      await removeSelf({ api, call }, successors, deadlineMs);
+      if (!departure.isConfirmed) why = await departure.attempt();
     } catch (error) {
       if (hasTime || why === "") why = error instanceof Error ? error.message : `${error}`;
       if (error instanceof ReplicaError && error.reason === "quorum-at-risk") break;
@@ -43,51 +43,77 @@ export async function leaveCluster({ api, call, clock, log }: LeavingParts): Pro
       clock.after(RETRY_MS, resolve);
     });
   }
-  log.record("replica.leave.failed", { why });
-  return false;
+  if (!departure.isConfirmed) log.record("replica.leave.failed", { why });
+  return departure.isRequested;
 }
 
-/** A leader can't remove itself: it transfers leadership, and adds the new leader to `successors`. */
-async function removeSelf(
-  { api, call }: Pick<LeavingParts, "api" | "call">,
-  successors: Set<MemberId>,
-  deadlineMs: number,
-): Promise<void> {
-  const listing = await api.listMembers({ deadlineMs, consistency: "linearizable", minRevision: 0n });
-  const { memberId, leaderId } = api.answerState();
-  const others = listing.members.filter(({ id }) => id !== memberId);
-  if (!others.some(({ kind }) => kind === "voter")) {
-    throw new ReplicaError("quorum-at-risk", "the last voter can't leave its cluster");
-  }
-  if (leaderId === memberId) {
-    const moved = await api.transferLeadership(nextSuccessor(listing, memberId, successors), { deadlineMs });
-    successors.add(moved.leaderId);
-    return;
-  }
-  const leader = others.find(({ id }) => id === leaderId);
-  if (leader === undefined || listing.joint || !listing.committed) return;
-  const members = others.map(({ id, kind }) => ({
-    id,
-    kind: kind === "learner" ? MemberKind.LEARNER : MemberKind.VOTER,
-  }));
-  const request = { expectedConfigurationIndex: listing.configurationIndex, members };
-  await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
-}
+/** The attempts of a member to remove itself. */
+class Departure {
+  /** A leader was asked for the removal. */
+  isRequested = false;
+  /** The leader has answered that the removal is committed. */
+  isConfirmed = false;
+  readonly #parts: LeavingParts;
+  readonly #deadlineMs: number;
+  /** The members to which this one has transferred leadership. */
+  readonly #successors = new Set<MemberId>();
+  #lastTransferMs = 0;
 
-/**
- * Prefers a voter that has not been the successor yet. An earlier successor has given leadership back, so it is probably
- * leaving, too, and the two would pass leadership back and forth. NO_MEMBER selects the voter with the longest log.
- */
-function nextSuccessor(
-  { members, progress }: MemberListing,
-  self: MemberId,
-  earlier: ReadonlySet<MemberId>,
-): MemberId {
-  if (earlier.size === 0) return NO_MEMBER;
-  const isReady = (id: MemberId): boolean =>
-    progress.some(({ memberId, active, lagging }) => memberId === id && active && !lagging);
-  const next = members.find(
-    ({ id, kind }) => kind === "voter" && id !== self && !earlier.has(id) && isReady(id),
-  );
-  return next?.id ?? NO_MEMBER;
+  constructor(parts: LeavingParts, deadlineMs: number) {
+    this.#parts = parts;
+    this.#deadlineMs = deadlineMs;
+  }
+
+  /** Returns why the removal is not confirmed yet, or "" if it is. */
+  async attempt(): Promise<string> {
+    const { api, call } = this.#parts;
+    const deadlineMs = this.#deadlineMs;
+    const listing = await api.listMembers({ deadlineMs, consistency: "linearizable", minRevision: 0n });
+    // Even the last voter waits: the change may remove another leaving member, which waits for the result.
+    if (listing.joint || !listing.committed) return "another membership change is in progress";
+    const { memberId, leaderId } = api.answerState();
+    const others = listing.members.filter(({ id }) => id !== memberId);
+    if (!others.some(({ kind }) => kind === "voter")) {
+      throw new ReplicaError("quorum-at-risk", "the last voter can't leave its cluster");
+    }
+    if (leaderId === memberId) return this.#handOver(listing, memberId);
+    const leader = others.find(({ id }) => id === leaderId);
+    if (leader === undefined) return "no leader is known";
+    const members = others.map(({ id, kind }) => ({
+      id,
+      kind: kind === "learner" ? MemberKind.LEARNER : MemberKind.VOTER,
+    }));
+    const request = { expectedConfigurationIndex: listing.configurationIndex, members };
+    this.isRequested = true;
+    await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
+    this.isConfirmed = true;
+    return "";
+  }
+
+  /**
+   * A leader can't remove itself, so it transfers leadership. A successor that gives leadership back is probably leaving,
+   * too. If no other voter is ready, this member leads until that successor has had time to leave.
+   */
+  async #handOver({ members, progress }: MemberListing, self: MemberId): Promise<string> {
+    if (this.#successors.size === 0) {
+      await this.#transferTo(NO_MEMBER);
+      return "no time was left after the transfer of leadership";
+    }
+    const isReady = (id: MemberId): boolean =>
+      progress.some(({ memberId, active, lagging }) => memberId === id && active && !lagging);
+    const untried = members.find(
+      ({ id, kind }) => kind === "voter" && id !== self && !this.#successors.has(id) && isReady(id),
+    );
+    const hasWaited = this.#parts.clock.nowMs() - this.#lastTransferMs >= SUCCESSOR_LEAVES_MS;
+    if (untried !== undefined || hasWaited) await this.#transferTo(untried?.id ?? NO_MEMBER);
+    return "the other voters gave leadership back, and a leader can't remove itself";
+  }
+
+  /** NO_MEMBER selects the voter with the longest log. */
+  async #transferTo(target: MemberId): Promise<void> {
+    const { api, clock } = this.#parts;
+    const { leaderId } = await api.transferLeadership(target, { deadlineMs: this.#deadlineMs });
+    this.#successors.add(leaderId);
+    this.#lastTransferMs = clock.nowMs();
+  }
 }

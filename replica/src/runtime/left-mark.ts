@@ -5,7 +5,7 @@ import { diskReason } from "../storage/io-error.ts";
 import { layoutOf } from "../storage/layout.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
 
-/** Marks the data directory of a member that has left its cluster by itself, so not one that somebody has removed. */
+/** Marks the data directory of a member that has requested its own removal, unlike one that somebody else has removed. */
 export class LeftMark {
   readonly #files: FileSystem;
   readonly #path: string;
@@ -20,7 +20,7 @@ export class LeftMark {
     try {
       this.#files.writeFileDurably(this.#path, formatId(member));
     } catch (cause) {
-      const message = `the member has left its cluster, but can't record that it did so by itself (${(cause as Error).message}): it joins again only after "rstore reset --peer-url URL"`;
+      const message = `the member has asked to leave its cluster, but can't record that (${(cause as Error).message}): once it is removed, it joins again only after "rstore reset --peer-url URL"`;
       throw new FatalError(diskReason(cause) ?? "diskFailed", message, { cause });
     }
   }
