@@ -246,4 +246,17 @@ describe("a replica with --leave", () => {
     await leader.start();
     expect((await leader.identity()).removed).toBe(true);
   });
+
+  it("joins again with --join after all members were stopped at the same time", async () => {
+    const cluster = await clusterForTest(3);
+    const replicas = [...cluster.running];
+    const join = replicas.map(({ peerUrl }) => peerUrl).join();
+    for (const replica of replicas) replica.configure({ leave: "true", join });
+    await Promise.all(replicas.map((replica) => replica.restart()));
+    await cluster.write("written", "before");
+    expect(await Promise.all(replicas.map((replica) => replica.stop()))).toEqual([0, 0, 0]);
+    await Promise.all(replicas.map((replica) => replica.start()));
+    await votersAre(cluster, "r1", "r2", "r3");
+    await cluster.write("written", "after");
+  });
 });

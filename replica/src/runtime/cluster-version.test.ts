@@ -87,7 +87,7 @@ describe("members that hold the cluster version back", () => {
       readiness,
       node: { configuration: status.configuration, status: () => status },
       machine: { applier: { clusterVersion: 1 } },
-      record: (id: bigint) => ({ name: `r${id}` }),
+      records: [1n, 2n, 3n, 4n].map((id) => ({ id, name: `r${id}` })),
     } as unknown as Member;
     const parts = { versions, clock: systemClock, limits, log: { record() {} }, failed() {} };
     const version = new ClusterVersion({ ...parts, member } as never);

@@ -1,4 +1,3 @@
-import { formatId } from "@rstore/proto/words/ids";
 import { FIRST_CLUSTER_VERSION } from "../apply/cluster-version.ts";
 import {
   clusterVersionOf,
@@ -12,11 +11,12 @@ import type { MemberId } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
 import type { MemberParts } from "./member-parts.ts";
+import { describeMember } from "./membership.ts";
 import { type PeerVersions, unsupportedVersion } from "./peer-versions.ts";
 import { ReplicaError } from "./replica-api.ts";
 
 type Parts = Pick<MemberParts, "versions" | "clock" | "limits" | "log" | "failed"> & {
-  readonly member: Pick<Member, "id" | "node" | "machine" | "loop" | "peers" | "record" | "readiness">;
+  readonly member: Pick<Member, "id" | "node" | "machine" | "loop" | "peers" | "records" | "readiness">;
 };
 
 /** A member that prevents a cluster version, and the reason. */
@@ -73,10 +73,10 @@ export class ClusterVersion {
 
   /** Like {@link heldBackBy}, as text. */
   describeHolders(version: number): string[] {
-    return this.heldBackBy(version).map(({ member, why }) => {
-      const name = this.#parts.member.record(member)?.name ?? "";
-      return `member ${name === "" ? formatId(member) : `${name} (${formatId(member)})`} ${why}`;
-    });
+    const { records } = this.#parts.member;
+    return this.heldBackBy(version).map(
+      ({ member, why }) => `member ${describeMember(records, member)} ${why}`,
+    );
   }
 
   /** The members that prevent the next version that this member supports, as text. */

@@ -83,7 +83,7 @@ describe.each([{ needsSnapshot: true }, { match: 19n }])("while members catch up
     let status = statusWith(behind, 20n);
     return {
       ...leaderThatApplied(20n, new Map()),
-      records: ids.map((id) => ({ ...change.target[0], id, joinedIndex: 1n })),
+      records: ids.map((id) => ({ ...change.target[0], id, name: `r${id}`, joinedIndex: 1n })),
       node: {
         configuration,
         status: () => status,
@@ -116,13 +116,24 @@ describe.each([{ needsSnapshot: true }, { match: 19n }])("while members catch up
   ])("%s", async (_, behind, voters, reason) => {
     await expect(changeTo(voters, leaderWith(behind))).rejects.toMatchObject({ reason });
   });
+
+  it("a refusal names the member that is behind", async () => {
+    await expect(changeTo([1n, 3n], leaderWith([3n]))).rejects.toThrow("r3 (0000000000000003)");
+  });
 });
 
 it.each([
-  [{ reason: "not-a-voter" }, "member 0000000000000007 has no vote, or is about to lose it: choose a voter"],
+  [
+    { reason: "not-a-voter" },
+    "member g (0000000000000007) has no vote, or is about to lose it: choose a voter",
+  ],
   [{ reason: "transferring", target: 8n }, "a transfer to member 0000000000000008 is in progress: try again"],
 ])("a refused transfer of leadership says why, and what to do: %o", async (refused, advice) => {
   const node = { transferLeadership: () => ({ ok: false, ...refused }) };
-  const leader = { ...leaderThatApplied(20n, new Map()), node } as unknown as Member;
+  const leader = {
+    ...leaderThatApplied(20n, new Map()),
+    node,
+    records: [{ id: 7n, name: "g" }],
+  } as unknown as Member;
   await expect(transferLeadership(leader, 7n, { deadlineMs: 1000 })).rejects.toThrow(advice);
 });

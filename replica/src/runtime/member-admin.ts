@@ -6,7 +6,13 @@ import type { TransferRefusal } from "../raft/transfer.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import type { PeerAddress } from "../transport/types.ts";
 import type { Member } from "./member.ts";
-import { catchUpRefusal, changeRefusalError, memberKind, recordsForTarget } from "./membership.ts";
+import {
+  catchUpRefusal,
+  changeRefusalError,
+  describeMember,
+  memberKind,
+  recordsForTarget,
+} from "./membership.ts";
 import {
   type CallOptions,
   type Invitation,
@@ -59,14 +65,15 @@ export async function changeMembership(
   if (member.isLeader) await member.clusterVersion.askNewcomers(asked);
   const voters = target.filter(({ kind }) => kind === "voter").map(({ id }) => id);
   const { commit } = member.node.status();
-  const lagRefusal = (): ReplicaError | undefined => catchUpRefusal(member.node.status(), voters, commit);
+  const lagRefusal = (): ReplicaError | undefined =>
+    catchUpRefusal(member.node.status(), voters, commit, member.records);
   await member.awaitReplication(() => lagRefusal() === undefined, options.deadlineMs);
   const propose = (): bigint => {
     if (!member.isLeader) throw member.notLeaderError();
     refuseUntilApplied(member);
     // Checks the index before the target: an outdated target may contain a member that was removed meanwhile.
     const coreRefusal = member.node.changeRefusal(change.expectedIndex);
-    if (coreRefusal !== undefined) throw changeRefusalError(coreRefusal);
+    if (coreRefusal !== undefined) throw changeRefusalError(coreRefusal, member.records);
     refuseRemoved(member, target);
     for (const { memberId } of newcomersOf(member, target)) member.clusterVersion.refuseNewcomer(memberId);
     const current = member.node.configuration.configuration;
@@ -81,7 +88,7 @@ export async function changeMembership(
       learners: target.filter(({ kind }) => kind === "learner").map(({ id }) => id),
       context: encodeMemberRecords(records, member.clusterVersion.inForce, invitations),
     });
-    if (!result.ok) throw changeRefusalError(result);
+    if (!result.ok) throw changeRefusalError(result, member.records);
     return result.index;
   };
   const index = await member.onLoop(() => {
@@ -155,23 +162,23 @@ export async function transferLeadership(
     if (chosen === NO_MEMBER) throw transferError("there is no other voter that answers");
     if (chosen === member.id) return chosen;
     const result = member.node.transferLeadership(chosen);
-    if (!result.ok) throw transferError(refusalText(result, chosen));
+    if (!result.ok) throw transferError(refusalText(result, chosen, member.records));
     return chosen;
   });
   const done = await member.awaitLeader(target, options.deadlineMs);
   if (!done)
     throw transferError(
-      `member ${formatId(target)} did not become leader in time: it may be down, or lag behind`,
+      `member ${describeMember(member.records, target)} did not become leader in time: it may be down, or lag behind`,
     );
   return { leaderId: target, term: member.node.term };
 }
 
-function refusalText(refusal: TransferRefusal, target: MemberId): string {
+function refusalText(refusal: TransferRefusal, target: MemberId, records: readonly MemberRecord[]): string {
   switch (refusal.reason) {
     case "not-a-voter":
-      return `member ${formatId(target)} has no vote, or is about to lose it: choose a voter`;
+      return `member ${describeMember(records, target)} has no vote, or is about to lose it: choose a voter`;
     case "transferring":
-      return `a transfer to member ${formatId(refusal.target)} is in progress: try again in a moment`;
+      return `a transfer to member ${describeMember(records, refusal.target)} is in progress: try again in a moment`;
     case "not-leader":
     case "already-leader":
       return "the leader has changed: try again";

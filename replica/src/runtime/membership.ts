@@ -12,6 +12,12 @@ export function memberKind(configuration: Configuration, id: MemberId): MemberKi
   return "learner";
 }
 
+/** A member in a message: its name, by which people know it, and its id. */
+export function describeMember(records: readonly MemberRecord[], id: MemberId): string {
+  const name = records.find((record) => record.id === id)?.name ?? "";
+  return name === "" ? formatId(id) : `${name} (${formatId(id)})`;
+}
+
 /** The same members, some with other fields. Must not be called during a change of the members. */
 export function sameMembers(
   configuration: Configuration,
@@ -86,6 +92,7 @@ export function catchUpRefusal(
   { members, configuration }: Pick<Status, "members" | "configuration">,
   voters: readonly MemberId[],
   commit: bigint,
+  records: readonly MemberRecord[],
 ): ReplicaError | undefined {
   const current = configuration.configuration.voters;
   const promoted = voters.filter((id) => !current.includes(id));
@@ -96,11 +103,11 @@ export function catchUpRefusal(
     .map(({ id }) => id);
   const learner = behind.find((id) => promoted.includes(id));
   if (learner !== undefined) {
-    const message = `member ${formatId(learner)} cannot vote yet: it is behind the leader; wait until it has caught up`;
+    const message = `member ${describeMember(records, learner)} cannot vote yet: it is behind the leader; wait until it has caught up`;
     return new ReplicaError("learner-not-ready", message, { outcome: "not-applied" });
   }
   if (behind.length === 0 || live.length - behind.length > voters.length / 2) return undefined;
-  const message = `the change needs members that lack committed entries: ${behind.map(formatId).join(", ")}; wait until they have caught up, or choose another target`;
+  const message = `the change needs members that lack committed entries: ${behind.map((id) => describeMember(records, id)).join(", ")}; wait until they have caught up, or choose another target`;
   return new ReplicaError("quorum-at-risk", message, { outcome: "not-applied" });
 }
 
@@ -122,7 +129,7 @@ export function notLeaderError(leader: MemberId, record: MemberRecord | undefine
   });
 }
 
-export function changeRefusalError(refusal: ChangeRefusal): ReplicaError {
+export function changeRefusalError(refusal: ChangeRefusal, records: readonly MemberRecord[]): ReplicaError {
   const refused = (
     reason: ReplicaError["reason"],
     message: string,
@@ -155,12 +162,12 @@ export function changeRefusalError(refusal: ChangeRefusal): ReplicaError {
     case "learner-not-ready":
       return refused(
         "learner-not-ready",
-        `member ${formatId(refusal.member)} cannot vote yet: it lacks ${refusal.lag} entries or is not active; add it as a learner first and wait until it has caught up`,
+        `member ${describeMember(records, refusal.member)} cannot vote yet: it lacks ${refusal.lag} entries or is not active; add it as a learner first and wait until it has caught up`,
       );
     case "no-live-quorum":
       return refused(
         "quorum-at-risk",
-        `the change needs members that do not answer: ${refusal.dead.map(formatId).join(", ")}; bring them back or choose another target`,
+        `the change needs members that do not answer: ${refusal.dead.map((id) => describeMember(records, id)).join(", ")}; bring them back or choose another target`,
       );
     case "invalid":
       return refused("invalid-argument", refusal.message, { subject: "members" });

@@ -203,7 +203,7 @@ export class PeerDesk implements PeerHandler {
   refused({ from, to: peer }: PeerHello, refusal: PeerRefusal): void {
     this.#metrics.refusedByPeers.labels({ reason: refusal.reason }).increment();
     const { reason } = refusal;
-    this.#log.record("peer.refuses", { peer: formatId(peer), reason, detail: refusalDetail(refusal) });
+    this.#log.record("peer.refuses", { peer: formatId(peer), reason, detail: refusalDetail(refusal, from) });
     if (this.#lifecycle.resetting) return;
     const { memberId, joinedIndex } = this.#lifecycle.directory.identity;
     if (from !== memberId) return;

@@ -168,7 +168,7 @@ export class InboundStream implements ChannelReader<StreamOpening | Frame> {
     this.#cancelTimer();
     if (refusal !== undefined) {
       const { reason } = refusal;
-      const detail = refusalDetail(refusal);
+      const detail = refusalDetail(refusal, hello.from);
       this.#parts.log?.record("peer.refused", { peer: formatId(hello.from), reason, detail });
       this.#leave();
       channel.write(refusal);

@@ -3,11 +3,17 @@ import { refusalDetail } from "./refusal-detail.ts";
 
 test("every refusal is explained by a text of its own, without punctuation of the log line", () => {
   const details = [
-    refusalDetail({ reason: "wrong-cluster", clusterId: 5n }),
-    refusalDetail({ reason: "wrong-member", memberId: 6n }),
-    refusalDetail({ reason: "removed", index: 7n }),
-    refusalDetail({ reason: "not-ready", message: "starting" }),
+    refusalDetail({ reason: "wrong-cluster", clusterId: 5n }, 1n),
+    refusalDetail({ reason: "wrong-member", memberId: 6n }, 1n),
+    refusalDetail({ reason: "removed", index: 7n }, 1n),
+    refusalDetail({ reason: "not-ready", message: "starting" }, 1n),
   ];
   for (const detail of details) expect(detail).toMatch(/^\w.*\w$/);
   expect(details[2]).toMatch(/^the refused member .* index 7$/);
+});
+
+test("a replica that reaches itself at the address of another member names the setting to check", () => {
+  const refusal = { reason: "wrong-member", memberId: 6n } as const;
+  expect(refusalDetail(refusal, 6n)).toContain("leads to this replica itself: check --peer-advertise");
+  expect(refusalDetail(refusal, 1n)).toBe("member 0000000000000006 has the address now");
 });
