@@ -41,6 +41,13 @@ export function nameField(value: unknown): void {
 
 export function taskField(value: unknown, field = "task"): void {
   if (typeof value !== "function") throw invalidField(field, `must be a function, not ${nameOf(value)}`);
+  // The call of a generator function returns before its body runs, so a job would be removed without being done.
+  if (Object.prototype.toString.call(value).endsWith("GeneratorFunction]")) {
+    throw invalidField(
+      field,
+      "must not be a generator function, because its body would not run: use an async function",
+    );
+  }
 }
 
 /** The first argument of a lock, an election, a queue or a cache. */

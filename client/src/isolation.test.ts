@@ -79,6 +79,13 @@ describe("an invalid call among simultaneous ones", () => {
     ["no signal for a lock", "signal", (c) => withLock(c, "a", () => {}, { signal: any({}) })],
     ["no signal for a watch", "signal", async (c) => c.watch({ key: "a" }, { signal: any(null) })],
     ["leaders without a name", "name", (client) => leaders(client, any(undefined)).next()],
+    [
+      "a worker whose task is a generator",
+      "task",
+      (client) => new Queue(client, "a").take(async function* () {}),
+    ],
+    ["a lock whose task is a generator", "task", (client) => withLock(client, "a", async function* () {})],
+    ["transact with a generator", "task", (client) => client.transact(function* () {})],
     ["transact without a function", "task", (client) => client.transact(any(undefined))],
     ["a misspelled timeout of transact", "timeout", (c) => c.transact(() => {}, any({ timeout: 5 }))],
     [
