@@ -45,8 +45,7 @@ export class Lease {
 
   /** Aborted when the lease is lost or revoked. `signal.reason` contains the cause. */
   get signal(): AbortSignal {
-    // Timers fire late if the process was suspended.
-    if (this.remainingMs === 0) this.lose(tooLate(this));
+    this.loseIfLate();
     return this.#lost.signal;
   }
 
@@ -81,6 +80,11 @@ export class Lease {
     this.#ttlMs = ttlMs;
     // The answers to renewals may arrive in any order.
     this.#endsMs = Math.max(this.#endsMs, endsMs);
+  }
+
+  /** @internal Checks the clock, because timers fire late if the process was suspended or its event loop was blocked. */
+  loseIfLate(): void {
+    if (this.remainingMs === 0) this.lose(tooLate(this));
   }
 
   /** @internal */

@@ -104,7 +104,13 @@ const withoutRow = {
     ...["PrefixCache", "PrefixCache.values", "PrefixCache.close", "RstoreError"],
   ],
   "converts a value": ["bytesFrom", "idFromText", "idText", "jsonFrom", "textFrom", "textFromUtf8"],
-  "is internal": ["Lease.renew", "Lease.lose", "Transaction.commit", "PrefixCache.nextUpdate"],
+  "is internal": [
+    "Lease.renew",
+    "Lease.lose",
+    "Lease.loseIfLate",
+    "Transaction.commit",
+    "PrefixCache.nextUpdate",
+  ],
 };
 
 function functionsOf(owner: object): string[] {

@@ -26,7 +26,7 @@ function storeWith(keys: () => readonly Row[], changed = (): void => {}) {
       const lost = new AbortController();
       leases.push(lost);
       const lose = (reason: unknown): void => lost.abort(reason);
-      return { id: 7n, ttlMs: 10_000, signal: lost.signal, revoke: async () => {}, lose };
+      return { id: 7n, ttlMs: 10_000, signal: lost.signal, revoke: async () => {}, lose, loseIfLate() {} };
     },
     put: async () => ({ revision: 5n }),
     async *rangePages() {

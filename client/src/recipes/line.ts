@@ -46,8 +46,7 @@ export class Turn {
    * token that is less than one that they have seen.
    */
   readonly token: bigint;
-  /** Aborted when the turn is lost, or by the signal in the options. */
-  readonly signal: AbortSignal;
+  readonly #signal: AbortSignal;
   readonly #store: Keyspace;
   readonly #key: string;
   readonly #lease: Lease;
@@ -58,7 +57,13 @@ export class Turn {
     this.#key = key;
     this.#lease = lease;
     this.token = token;
-    this.signal = signal;
+    this.#signal = signal;
+  }
+
+  /** Aborted when the turn is lost, or by the signal in the options. */
+  get signal(): AbortSignal {
+    this.#lease.loseIfLate();
+    return this.#signal;
   }
 
   /** Puts a key while the turn is held. Throws an RstoreError if it is lost. */

@@ -139,7 +139,14 @@ export class Queue {
         throw lease.signal.aborted && signal?.aborted !== true ? lease.signal.reason : error;
       });
       const result = await whileHeld(this.#store, { key: claimKey(id), token, lease }, () =>
-        task({ value, token, signal: either }),
+        task({
+          value,
+          token,
+          get signal() {
+            lease.loseIfLate();
+            return either;
+          },
+        }),
       );
       if (await this.#remove(id, token)) return result;
       const message = `the claim of job ${textFrom(id)} ended before the task did, so another worker repeats the job`;
