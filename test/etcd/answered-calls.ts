@@ -11,7 +11,10 @@ const membersAnswer = "`Unimplemented`: the operator or `rstore member` changes 
 /** The answers of calls that differ from those of etcd. */
 const answers = new Map<DescMethod, string>([
   [KV.method.range, "as in etcd, but see below for long lists"],
-  [Watch.method.watch, "as in etcd, from the state of the answering member"],
+  [
+    Watch.method.watch,
+    "as in etcd, from the state of the answering member. `progress_notify` reports every 10 s (`--watch-progress-interval-ms`), whereas etcd's default is 10 minutes",
+  ],
   [
     Lease.method.leaseGrant,
     "as in etcd, but a change of the leader does not restart the TTL. It adds up to 10 s and an election timeout",
