@@ -13,7 +13,7 @@ const keyValue = { key: Buffer.from("a"), value: Buffer.alloc(1_000) };
 const kv = { range: () => ({ keyValues: [keyValue] }) };
 const lease = { grant: () => ({ lease: 1n, ttlMs: 6_000n }), keepAlive: () => ({ ttlMs: [60_000n] }) };
 const never = new Promise<never>(() => {});
-const options = { timeoutMs: 60_000, serverTimeoutMs: 60_000, requestId: "1", traceParent: undefined };
+const options = { timeoutMs: 60_000, serverTimeoutMs: 60_000, requestId: "1" };
 const read = (session: Session) => session.call("/rstore.v1.KvService/Range", new Uint8Array(), options);
 const renew = (session: Session) =>
   session.call("/rstore.v1.LeaseService/KeepAlive", new Uint8Array(), { ...options, isUrgent: true });

@@ -125,7 +125,6 @@ async function clusterAt(channel: Channel): Promise<bigint> {
       timeoutMs: checkMaxMs,
       serverTimeoutMs: checkMaxMs,
       requestId: nextRequestId(),
-      traceParent: undefined,
     },
   );
   return fromBinary(ListMembersResponseSchema, answer).header?.clusterId ?? 0n;

@@ -25,6 +25,18 @@ function clientWith(fetch: (url: string) => Response, options: { exactlyOnce?: b
   return client;
 }
 
+test("a request has the trace context of its span", async () => {
+  const range = toBinary(RangeResponseSchema, create(RangeResponseSchema, { count: 2n }));
+  const fetch = vi.fn(async (_url: string, _init: RequestInit) => responseOf(range));
+  vi.stubGlobal("fetch", fetch);
+  onTestFinished(() => void vi.unstubAllGlobals());
+  const span = { traceParent: "00-1-2-01", traceState: "ot=th:8", end() {} };
+  const tracing = { call: () => span, request: () => span };
+  using client = new Client({ endpoints: ["http://a:4001"], discover: false, tracing });
+  await client.range({ prefix: "a/", countOnly: true });
+  expect(fetch.mock.calls[0]![1].headers).toMatchObject({ traceparent: "00-1-2-01", tracestate: "ot=th:8" });
+});
+
 test.each<Record<string, string>>([{}, { "content-length": "" }, { "content-length": "92" }])(
   "a range is read again if the connection has ended within the header fields %j",
   async (headers) => {

@@ -48,13 +48,14 @@ class FetchConnection implements ReplicaConnection, Channel {
   }
 
   async call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
+    const { serverTimeoutMs, requestId, trace, authorization, canFailOver } = options;
     const timeout = new AbortController();
     const timer = new AttemptTimer(options, () => timeout.abort());
     const headers = {
       "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
       "x-request-id": requestId,
-      ...(traceParent !== undefined && { traceparent: traceParent }),
+      ...(trace?.traceParent !== undefined && { traceparent: trace.traceParent }),
+      ...(trace?.traceState !== undefined && { tracestate: trace.traceState }),
       ...(authorization !== undefined && { authorization }),
       ...(canFailOver && { [failoverHeader]: "true" }),
     };

@@ -186,7 +186,7 @@ export class Lane {
           deadlineMs: lastDeadlineMs(batch),
           serverTimeoutMs: serverTimeoutMs(timeoutMs),
           requestId,
-          traceParent: span?.traceParent,
+          trace: span,
           canFailOver: endpoints.areSeveral,
           onChunk,
         });

@@ -126,7 +126,7 @@ async function logInWith(auth: Auth): Promise<LogIn> {
       requestId: nextRequestId(),
     };
     try {
-      const bytes = await (await channel()).call(path, body, { ...options, traceParent: undefined });
+      const bytes = await (await channel()).call(path, body, { ...options, trace: undefined });
       const { token, ttlMs } = fromBinary(LoginResponseSchema, bytes);
       return { authorization: `Bearer ${token}`, renewAtMs: performance.now() + Number(ttlMs) / 2 };
     } catch (thrown) {

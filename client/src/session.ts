@@ -164,7 +164,7 @@ export class Session implements Channel {
   }
 
   #call(path: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { serverTimeoutMs, requestId, traceParent, authorization, canFailOver } = options;
+    const { serverTimeoutMs, requestId, trace, authorization, canFailOver } = options;
     return new Promise((resolve, reject) => {
       this.#begin();
       const beganMs = performance.now();
@@ -184,7 +184,8 @@ export class Session implements Channel {
           "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
           // A program in JavaScript may give a number, and the header encoder takes only strings.
           "x-request-id": String(requestId),
-          traceparent: traceParent,
+          traceparent: trace?.traceParent,
+          tracestate: trace?.traceState,
           authorization,
           [failoverHeader]: canFailOver ? "true" : undefined,
         },
@@ -263,7 +264,6 @@ export class Session implements Channel {
         timeoutMs,
         serverTimeoutMs: timeoutMs,
         requestId,
-        traceParent: undefined,
         ...(authorization !== undefined && { authorization }),
       });
     });

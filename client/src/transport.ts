@@ -1,3 +1,5 @@
+import type { RequestSpan } from "./tracing/types.ts";
+
 /** The metadata of a request. */
 export interface RequestOptions {
   readonly timeoutMs: number;
@@ -7,8 +9,8 @@ export interface RequestOptions {
   readonly serverTimeoutMs: number;
   /** The id of the request in the logs of the replicas. */
   readonly requestId: string;
-  /** The W3C header `traceparent`. */
-  readonly traceParent: string | undefined;
+  /** Provides the headers of W3C Trace Context, if the request is traced. */
+  readonly trace?: RequestSpan | undefined;
   /** Identifies the user. */
   readonly authorization?: string;
   /** Whether the call goes on at another replica if this one has no leader. */

@@ -118,7 +118,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
           timeoutMs,
           serverTimeoutMs: serverTimeoutMs(timeoutMs),
           requestId,
-          traceParent: sent?.traceParent,
+          trace: sent,
           canFailOver: endpoints.areSeveral && options.only !== true,
           isUrgent: options.isUrgent,
           onChunk,

@@ -221,7 +221,6 @@ export class WriteSessions {
           timeoutMs,
           serverTimeoutMs: serverTimeoutMs(timeoutMs),
           requestId: nextRequestId(),
-          traceParent: undefined,
           canFailOver: endpoints.areSeveral,
         });
       const bytes = await this.#slowRequests.wait(endpoint, send, { isRepeatable: true, isSmall: true });

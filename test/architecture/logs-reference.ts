@@ -56,7 +56,8 @@ With \`--trace-endpoint\` (\`spec.tracing\` on Kubernetes) a replica sends trace
 collector come from the environment variable \`OTEL_EXPORTER_OTLP_HEADERS\`. On Kubernetes they can't be set, so use a
 collector in the cluster. A request carries its trace context in the header \`traceparent\` of W3C Trace
 Context. If a request has this header, its caller decides whether it is traced. \`--trace-sample-ratio\` applies to all other
-requests. Responses don't have the header. The client library sends no \`tracestate\`, and replicas ignore it.
+requests. Responses don't have the header. The client library also sends \`tracestate\`, and the spans of replicas keep it.
+A \`tracestate\` of more than 512 characters is dropped.
 
 Give the whole URL, such as \`http://collector:4318/v1/traces\`. Write headers as \`NAME=VALUE,NAME=VALUE\`. For a collector with a
 private authority, name its file in \`OTEL_EXPORTER_OTLP_CERTIFICATE\`. The service is always named \`rstore\`:

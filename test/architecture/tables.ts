@@ -309,7 +309,10 @@ export const folders: readonly Folder[] = [
     imports: [...contract, "proto/src/http2"],
     types: ["client/src/tracing/types.ts"],
   },
-  { name: "client/src/tracing", imports: ["client/src/tracing/types.ts", "client/src/version.ts"] },
+  {
+    name: "client/src/tracing",
+    imports: ["client/src/tracing/types.ts", "client/src/version.ts", "proto/src/words"],
+  },
   { name: "client/src/tracing/types.ts", imports: [] },
   { name: "client/src/version.ts", imports: [] },
   { name: "client/src/cli", imports: ["client/src", "proto/src/program", ...contract] },

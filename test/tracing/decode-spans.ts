@@ -7,6 +7,7 @@ export interface ReceivedSpan {
   readonly instance: string;
   readonly traceId: string;
   readonly spanId: string;
+  readonly traceState: string;
   /** Empty if there is no parent. */
   readonly parentSpanId: string;
   readonly name: string;
@@ -81,6 +82,7 @@ export function decodeSpans(body: Uint8Array): ReceivedSpan[] {
         instance: resource["service.instance.id"] ?? "",
         traceId: hex(span, 1),
         spanId: hex(span, 2),
+        traceState: text(span, 3),
         parentSpanId: hex(span, 4),
         name: text(span, 5),
         kind: Number(span.get(6)?.[0] ?? 0n),

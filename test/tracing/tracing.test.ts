@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { createTraceState, type TraceState } from "@opentelemetry/api";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { BatchSpanProcessor, type Sampler, SamplingDecision, TracerProvider } from "@opentelemetry/sdk-trace";
 import { Client, withLock } from "@rstore/client";
@@ -10,6 +11,13 @@ import { clusterForTest } from "../cluster/use-cluster.ts";
 import { type Collector, startCollector } from "./collector.ts";
 import type { ReceivedSpan } from "./decode-spans.ts";
 
+const traceState = "ot=th:8,vendor=a b";
+
+/** Samples each trace, and gives it this state. */
+function samplerWith(state: TraceState): Sampler {
+  return { shouldSample: () => ({ decision: SamplingDecision.RECORD_AND_SAMPLED, traceState: state }) };
+}
+
 let collector: Collector;
 let provider: TracerProvider;
 
@@ -17,6 +25,7 @@ beforeAll(async () => {
   collector = await startCollector();
   const exporter = new OTLPTraceExporter({ url: collector.url });
   provider = new TracerProvider({
+    sampler: samplerWith(createTraceState(traceState)),
     spanProcessors: [new BatchSpanProcessor({ exporter, scheduledDelayMillis: 100 })],
   });
 });
@@ -98,6 +107,7 @@ describe("traces", { timeout: 90_000 }, () => {
       ].sort(),
     );
     expect(spans.filter(({ problem }) => problem !== undefined)).toEqual([]);
+    expect(new Set(spans.map((span) => span.traceState))).toEqual(new Set([traceState]));
     expect(spans.every(({ startNs, endNs }) => startNs <= endNs)).toBe(true);
     const proposal = spans.find(({ name }) => name === "rstore.proposal")!;
     expect(proposal.attributes["rstore.index"]).toMatch(/^[1-9]\d*$/);
@@ -154,6 +164,13 @@ describe("traces", { timeout: 90_000 }, () => {
       tracing.call("put"),
     ]);
     expect(sent.traceParent).toContain(traceIds[1]);
+  });
+
+  it("leave out a tracestate that is not valid in a header, which would fail the request", () => {
+    const state = { serialize: () => "vendor=a\nb" } as TraceState;
+    const tracing = openTelemetryTracing(new TracerProvider({ sampler: samplerWith(state) }));
+    const sent = tracing.request(`/${request}`, "http://a.example:4001", [tracing.call("put")]);
+    expect(sent.traceState).toBeUndefined();
   });
 
   it("leave out background calls, which would keep the trace of an earlier call open", async () => {

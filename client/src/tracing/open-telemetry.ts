@@ -10,13 +10,14 @@ import {
   type TracerProvider,
   trace,
 } from "@opentelemetry/api";
+import { traceStateFrom } from "@rstore/proto/words/trace-state";
 import { version } from "../version.ts";
 import type { CallSpan, ClientTracing, RequestSpan } from "./types.ts";
 
 /**
  * Creates spans for a client's calls and requests. Use it for the option `tracing` of `Client`. The span of a call is a
- * child of the active span. Requests send their trace context to the replica in the header `traceparent`. By default,
- * `provider` is the provider that is registered with the API.
+ * child of the active span. Requests send their trace context to the replica in the headers `traceparent` and
+ * `tracestate`. By default, `provider` is the provider that is registered with the API.
  */
 export function openTelemetryTracing(provider: TracerProvider = trace.getTracerProvider()): ClientTracing {
   return new OpenTelemetryTracing(provider.getTracer("@rstore/client", version));
@@ -77,6 +78,10 @@ class SpanOfRequest implements RequestSpan {
     if (!isSpanContextValid(spanContext)) return undefined;
     const flags = (spanContext.traceFlags & 1).toString().padStart(2, "0");
     return `00-${spanContext.traceId}-${spanContext.spanId}-${flags}`;
+  }
+
+  get traceState(): string | undefined {
+    return traceStateFrom(this.#span.spanContext().traceState?.serialize());
   }
 
   end(problem?: string): void {

@@ -8,6 +8,8 @@ export interface CallSpan {
 export interface RequestSpan {
   /** The value of the header `traceparent`. Without it, the header is not sent. */
   readonly traceParent: string | undefined;
+  /** The value of the header `tracestate`, if the trace has one. */
+  readonly traceState?: string | undefined;
   end(problem?: string): void;
 }
 

@@ -16,7 +16,7 @@ function authenticate(errorOf: (call: CallOptions) => Error): Promise<unknown> {
     metrics: new Metrics({ processMetrics: false }),
   } as unknown as EtcdParts;
   const { run } = authCalls(parts).find(({ method }) => method === Auth.method.authenticate)!;
-  const requests = [new RequestContext("id", "", undefined)];
+  const requests = [new RequestContext("id", undefined, undefined)];
   return run({ name: "ann", password: "secret" } as never, { deadlineMs: 0, requests });
 }
 

@@ -178,8 +178,8 @@ type MessageOf<Method extends DescMethodUnary> = MessageShape<Method["input"]>;
 
 /** A copy of the call, as if its caller had said that it tries other members. Clients of etcd have no header for this. */
 function withFailOver(call: CallOptions): CallOptions {
-  const requests = (call.requests ?? []).map(({ id, traceParent, span, credentials }) => {
-    const copy = new RequestContext(id, traceParent, span, credentials);
+  const requests = (call.requests ?? []).map(({ id, trace, span, credentials }) => {
+    const copy = new RequestContext(id, trace, span, credentials);
     copy.canFailOver = true;
     return copy;
   });

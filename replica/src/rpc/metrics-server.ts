@@ -201,7 +201,7 @@ async function isRefused(
 ): Promise<boolean> {
   const credentials = new CallerCredentials(request.headers, request.socket);
   try {
-    await permit({ requests: [new RequestContext("metrics", "", undefined, credentials)] });
+    await permit({ requests: [new RequestContext("metrics", undefined, undefined, credentials)] });
     return false;
   } catch (thrown) {
     if (!(thrown instanceof ReplicaError)) throw thrown;

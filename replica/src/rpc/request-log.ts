@@ -63,6 +63,7 @@ function callerHeaders(headers: Readonly<Record<string, unknown>>, socket: Calle
   return {
     requestId: headers[requestIdHeader],
     traceParent: headers.traceparent,
+    traceState: headers.tracestate,
     failover: headers[failoverHeader],
     credentials,
   };

@@ -56,7 +56,7 @@ function follower() {
   };
   forwarder.leaderIs(2n, 0);
   const write = (operation: WriteOperation = anyPut(), canFailOver = false): Promise<unknown> => {
-    const requests = [Object.assign(new RequestContext("id", "", undefined), { canFailOver })];
+    const requests = [Object.assign(new RequestContext("id", undefined, undefined), { canFailOver })];
     const outcomes = queue.add([operation], { deadlineMs: 60_000, forward: true, requests });
     return outcomes.catch((error: unknown) => error);
   };

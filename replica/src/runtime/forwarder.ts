@@ -226,7 +226,8 @@ export class Forwarder {
     const origins = requests.slice(0, REQUESTS_NAMED_MAX).map((request): RequestOrigin => {
       const span = request.span?.child("rstore.forward", { isCall: true });
       if (span !== undefined) spans.push(span);
-      return { id: request.id, traceParent: span?.traceParent ?? request.traceParent };
+      const { traceParent = "", traceState = "" } = request.trace ?? {};
+      return { id: request.id, traceParent: span?.traceParent ?? traceParent, traceState };
     });
     return {
       origins,

@@ -1,4 +1,4 @@
-import type { Span } from "../tracing/types.ts";
+import type { Span, TraceContext } from "../tracing/types.ts";
 
 /** Most requests that are listed in a message to the leader or in a line of the log. */
 export const REQUESTS_NAMED_MAX = 64;
@@ -26,24 +26,24 @@ export class RequestContext {
   readonly credentials: Credentials | undefined;
   /** Whether the caller tries other members if this one has no leader. */
   canFailOver = false;
-  /** The caller's trace context, which other members may use; empty if there is none. */
-  readonly #traceParent: string;
+  /** The caller's trace context, which other members may use. */
+  readonly trace: TraceContext | undefined;
   /** The times at which this member proposed and applied the write; 0 if it has not. */
   proposedMs = 0;
   appliedMs = 0;
   /** The index of the entry with the write. */
   index = 0n;
 
-  constructor(id: string, traceParent: string, span: Span | undefined, credentials?: Credentials) {
+  constructor(
+    id: string,
+    trace: TraceContext | undefined,
+    span: Span | undefined,
+    credentials?: Credentials,
+  ) {
     this.id = id;
     this.span = span;
     this.credentials = credentials;
-    this.#traceParent = traceParent;
-  }
-
-  /** The trace context for other processes. */
-  get traceParent(): string {
-    return this.span?.traceParent ?? this.#traceParent;
+    this.trace = trace;
   }
 }
 

@@ -13,13 +13,19 @@ test("the id is the caller's, or that of its trace, or a new one", () => {
 });
 
 test("without tracing, the caller's trace context is still forwarded to the leader", () => {
-  expect(intake.admit({ requestId: "a", traceParent }, "Put").traceParent).toBe(traceParent);
-  expect(intake.admit({ requestId: "a", traceParent: "junk" }, "Put").traceParent).toBe("");
+  const trace = { traceParent, traceState: "ot=th:8" };
+  expect(intake.admit({ requestId: "a", ...trace }, "Put").trace).toEqual(trace);
+  expect(intake.admit({ requestId: "a", ...trace, traceParent: "junk" }, "Put").trace).toBeUndefined();
+});
+
+test("a tracestate of more than 512 characters is dropped, and the traceparent is kept", () => {
+  const { trace } = intake.admit({ requestId: "a", traceParent, traceState: "a=".padEnd(513, "x") }, "Put");
+  expect(trace).toEqual({ traceParent, traceState: "" });
 });
 
 test("the request data of other members is validated like that of callers", () => {
-  const request = intake.admitForwarded({ id: "a\nb", traceParent: "junk" }, "Forward");
-  expect([request.id, request.traceParent]).toEqual(["unnamed", ""]);
+  const request = intake.admitForwarded({ id: "a\nb", traceParent: "junk", traceState: "" }, "Forward");
+  expect([request.id, request.trace]).toEqual(["unnamed", undefined]);
 });
 
 test.each([

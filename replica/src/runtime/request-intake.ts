@@ -1,5 +1,6 @@
-import { formatTraceParent, parseTraceParent } from "../tracing/trace-parent.ts";
-import type { Span, SpanAttributes, Tracing } from "../tracing/types.ts";
+import { traceStateFrom } from "@rstore/proto/words/trace-state";
+import { formatTraceParent, parseTraceParent, type TraceParent } from "../tracing/trace-parent.ts";
+import type { Span, TraceContext, Tracing } from "../tracing/types.ts";
 import type { RequestOrigin } from "../transport/types.ts";
 import { type Credentials, RequestContext } from "./request-context.ts";
 import { createRequestIds, requestIdFrom } from "./request-id.ts";
@@ -9,6 +10,7 @@ export interface CallerHeaders {
   readonly credentials?: Credentials;
   readonly requestId: unknown;
   readonly traceParent: unknown;
+  readonly traceState?: unknown;
   readonly failover?: unknown;
 }
 
@@ -28,26 +30,31 @@ export class RequestIntake {
   }
 
   /** Admits a request of a client. */
-  admit({ requestId, traceParent, credentials, failover }: CallerHeaders, name: string): RequestContext {
+  admit(
+    { requestId, traceParent, traceState, credentials, failover }: CallerHeaders,
+    name: string,
+  ): RequestContext {
     const parent = traceParent === undefined ? undefined : parseTraceParent(traceParent);
     const id = requestIdFrom(requestId) ?? parent?.traceId ?? this.#makeId();
-    const sent = parent === undefined ? "" : formatTraceParent(parent);
-    const span = this.#tracing && this.#serve(name, sent, { "rstore.request_id": id });
-    const request = new RequestContext(id, sent, span, credentials);
+    const trace = parent && traceContext(parent, traceState);
+    const request = new RequestContext(id, trace, this.#serve(name, trace, id), credentials);
     request.canFailOver = failover === "true";
     return request;
   }
 
   /** Admits a write that another member forwards. If it is not traced there, no trace is started here. */
-  admitForwarded({ id, traceParent }: RequestOrigin, name: string): RequestContext {
+  admitForwarded({ id, traceParent, traceState }: RequestOrigin, name: string): RequestContext {
     const parent = parseTraceParent(traceParent);
-    const sent = parent === undefined ? "" : formatTraceParent(parent);
+    const trace = parent && traceContext(parent, traceState);
     const known = requestIdFrom(id) ?? "unnamed";
-    const span = sent === "" ? undefined : this.#serve(name, sent, { "rstore.request_id": known });
-    return new RequestContext(known, sent, span);
+    return new RequestContext(known, trace, trace && this.#serve(name, trace, known));
   }
 
-  #serve(name: string, traceParent: string, attributes: SpanAttributes): Span | undefined {
-    return this.#tracing?.serve({ name, traceParent: traceParent || undefined, attributes });
+  #serve(name: string, trace: TraceContext | undefined, id: string): Span | undefined {
+    return this.#tracing?.serve({ name, trace, attributes: { "rstore.request_id": id } });
   }
+}
+
+function traceContext(parent: TraceParent, traceState: unknown): TraceContext {
+  return { traceParent: formatTraceParent(parent), traceState: traceStateFrom(traceState) ?? "" };
 }

@@ -23,7 +23,7 @@ function setup() {
   const propose = (index: bigint, term = 1n): Promise<unknown> => {
     const outcome = queue.add([operation], {
       deadlineMs: 1000,
-      requests: [new RequestContext("a", "", root)],
+      requests: [new RequestContext("a", undefined, root)],
     });
     proposals.proposeWaiting(() => ({ ok: true, index, term }));
     return outcome.catch((error: unknown) => error);
@@ -96,7 +96,7 @@ test("a line lists some of the requests that share an entry, and the number of t
   for (let at = 0; at < 100; at++) {
     void queue.add([operation], {
       deadlineMs: 1000,
-      requests: [new RequestContext(`request-${at}`, "", undefined)],
+      requests: [new RequestContext(`request-${at}`, undefined, undefined)],
     });
   }
   proposals.proposeWaiting(() => ({ ok: true, index: 1n, term: 1n }));

@@ -1,5 +1,6 @@
 import {
   type Context,
+  createTraceState,
   type Span as OtelSpan,
   ROOT_CONTEXT,
   SpanKind,
@@ -18,7 +19,7 @@ import {
 import { ReportingExporter } from "./reporting-exporter.ts";
 import type { TracingOptions } from "./start-tracing.ts";
 import { formatTraceParent, parseTraceParent } from "./trace-parent.ts";
-import type { ChildSpan, ServedCall, Span, SpanAttributes, Tracing } from "./types.ts";
+import type { ChildSpan, ServedCall, Span, SpanAttributes, TraceContext, Tracing } from "./types.ts";
 
 /** Most spans that wait to be sent. Further ones are lost. */
 const QUEUE_MAX_SPANS = 4096;
@@ -55,9 +56,9 @@ export class OpenTelemetryTracing implements Tracing {
     this.#tracer = this.#provider.getTracer("rstore", version);
   }
 
-  serve({ name, traceParent, attributes }: ServedCall): Span | undefined {
+  serve({ name, trace: caller, attributes }: ServedCall): Span | undefined {
     const options = { kind: SpanKind.SERVER, attributes };
-    const span = this.#tracer.startSpan(name, options, contextFrom(traceParent));
+    const span = this.#tracer.startSpan(name, options, contextFrom(caller));
     return span.isRecording() ? new TracedSpan(this.#tracer, span) : undefined;
   }
 
@@ -72,11 +73,18 @@ export class OpenTelemetryTracing implements Tracing {
   }
 }
 
-function contextFrom(traceParent: string | undefined): Context {
-  const parent = traceParent === undefined ? undefined : parseTraceParent(traceParent);
+function contextFrom(caller: TraceContext | undefined): Context {
+  const parent = parseTraceParent(caller?.traceParent);
   if (parent === undefined) return ROOT_CONTEXT;
   const { traceId, spanId, flags } = parent;
-  return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags: flags & 1, isRemote: true });
+  const traceState = createTraceState(caller?.traceState);
+  return trace.setSpanContext(ROOT_CONTEXT, {
+    traceId,
+    spanId,
+    traceFlags: flags & 1,
+    traceState,
+    isRemote: true,
+  });
 }
 
 class TracedSpan implements Span {

@@ -27,7 +27,7 @@ async function failureWith(collector: RequestListener): Promise<string> {
     version: "1",
     log,
   });
-  tracing.serve({ name: "put", traceParent: undefined, attributes: {} })!.end();
+  tracing.serve({ name: "put", trace: undefined, attributes: {} })!.end();
   await tracing.stop();
   return line;
 }

@@ -18,11 +18,17 @@ export interface Span {
   end(problem?: string): void;
 }
 
+/** The caller's headers of W3C Trace Context, after validation. */
+export interface TraceContext {
+  readonly traceParent: string;
+  /** Empty if there is none. */
+  readonly traceState: string;
+}
+
 export interface ServedCall {
   /** Service and method. */
   readonly name: string;
-  /** The caller's header, after validation. */
-  readonly traceParent: string | undefined;
+  readonly trace: TraceContext | undefined;
   readonly attributes: SpanAttributes;
 }
 

@@ -82,8 +82,12 @@ describe("calls are decoded correctly or refused (C2)", () => {
 
   test("a forwarded command with its requests", () => {
     const requests = [
-      { id: "order-17", traceParent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01" },
-      { id: "order-18", traceParent: "" },
+      {
+        id: "order-17",
+        traceParent: "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
+        traceState: "ot=th:8",
+      },
+      { id: "order-18", traceParent: "", traceState: "" },
     ];
     const decoded = decodeForwardRequest(encodeForwardRequest({ hello, payload, requests }));
     expect(decoded.requests).toMatchObject(requests);

@@ -28,8 +28,8 @@ export function encodeForwardRequest({ hello, payload, requests }: ForwardedCall
   });
 }
 
-function originToWire({ id, traceParent }: RequestOrigin): WireOrigin {
-  return { $typeName: "rstore.peer.v1.RequestOrigin", id, traceParent };
+function originToWire({ id, traceParent, traceState }: RequestOrigin): WireOrigin {
+  return { $typeName: "rstore.peer.v1.RequestOrigin", id, traceParent, traceState };
 }
 
 /** Throws PeerError: with a transmission error, the command would be another write (C2). */

@@ -67,6 +67,8 @@ export interface RequestOrigin {
   readonly id: string;
   /** The `traceparent` header; empty if there is none. */
   readonly traceParent: string;
+  /** The `tracestate` header; empty if there is none. */
+  readonly traceState: string;
 }
 
 /** The origin of a forwarded proposal. The requests are not verified. */

@@ -527,6 +527,13 @@ export declare type RequestOrigin = Message<"rstore.peer.v1.RequestOrigin"> & {
    * @generated from field: string trace_parent = 2;
    */
   traceParent: string;
+
+  /**
+   * The header `tracestate`; empty if there is none. Replicas of 0.1.0 ignore it.
+   *
+   * @generated from field: string trace_state = 3;
+   */
+  traceState: string;
 };
 
 /**
