@@ -18,7 +18,11 @@ it.each([
     spec: { containers: [{ name: "replica", env: [...variables] }] },
   };
   const status = { clusterVersionSupported };
-  const found = findPlainPorts(store, { pods: new Map([[0, pod]]) }, new Map([[0, { status }]]));
+  const found = findPlainPorts(
+    store,
+    { pods: new Map([[0, pod]]), statefulSet: undefined },
+    new Map([[0, { status }]]),
+  );
   expect(found.map(({ reason }) => reason)).toEqual(reasons);
 });
 
@@ -31,6 +35,28 @@ it.each([
   const store = storeFrom({ metadata: { name: "demo" }, spec: { image, tls } } as never);
   const pod = { metadata: { name: "demo-0" }, spec: { containers: [{ name: "replica", image }] } };
   const status = { clusterVersionSupported: 3 };
-  const found = findPlainPorts(store, { pods: new Map([[0, pod]]) }, new Map([[0, { status }]]));
+  const found = findPlainPorts(
+    store,
+    { pods: new Map([[0, pod]]), statefulSet: undefined },
+    new Map([[0, { status }]]),
+  );
   expect(found.map(({ reason }) => reason)).toEqual(reasons);
 });
+
+it.each([
+  ["rstore-replica:0.2.0", 2, "wait until all pods run rstore-replica:0.2.0"],
+  ["rstore-replica:0.2.0", undefined, "wait until all pods run rstore-replica:0.2.0"],
+  ["rstore-replica:0.1.1", 2, "choose a newer version"],
+  ["rstore-replica:0.1.0", undefined, "choose a newer version"],
+] as const)(
+  "advises on a pod of 0.1.0 if the template has %s and the replica reports %s: %s",
+  (image, supported, advice) => {
+    const store = storeFrom({ metadata: { name: "demo" }, spec: { tls: { clients: "Required" } } } as never);
+    const podWith = (image: string) => ({ spec: { containers: [{ name: "replica", image }] } });
+    const pods = new Map([[0, { metadata: { name: "demo-0" }, ...podWith("rstore-replica:0.1.0") }]]);
+    const statefulSet = { spec: { selector: {}, template: podWith(image) } };
+    const status = supported && { clusterVersionSupported: supported };
+    const [found] = findPlainPorts(store, { pods, statefulSet }, new Map([[0, { status }]]));
+    expect(found?.message).toContain(advice);
+  },
+);

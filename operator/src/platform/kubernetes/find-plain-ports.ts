@@ -18,7 +18,7 @@ interface Versioned {
  */
 export function findPlainPorts(
   { spec, memberTls }: Pick<Store, "spec" | "memberTls">,
-  { pods }: Pick<StoreObjects, "pods">,
+  { pods, statefulSet }: Pick<StoreObjects, "pods" | "statefulSet">,
   replicas: ReadonlyMap<number, Versioned>,
 ): readonly Finding[] {
   const old = [...pods].flatMap(([slot, pod]) => {
@@ -27,18 +27,25 @@ export function findPlainPorts(
   });
   const { members, clients, metrics } = spec.tls;
   const isAsked = members === "Required" || clients !== "Disabled" || metrics !== "Disabled";
-  const names = old
-    .filter((pod) => isAsked || tlsModeOf(pod, "clients") !== "off" || tlsModeOf(pod, "members") !== "off")
-    .map(({ metadata }) => metadata?.name ?? "");
-  if (names.length > 0) {
-    const message = `the image of ${names.sort().join(", ")} is too old for spec.tls, and serves plain connections: choose a newer version`;
+  const nextImage = containerOf(statefulSet?.spec?.template ?? {})?.image;
+  const report = (problem: string, image: string | undefined, advice: string): readonly Finding[] => {
+    const isUpgrading = nextImage !== undefined && nextImage !== image && !isBeforeTls(nextImage);
+    const message = `${problem}: ${isUpgrading ? `wait until all pods run ${nextImage}` : advice}`;
     return [{ level: "trouble", reason: "ImageWithoutTls", message }];
+  };
+  const plain = old.filter(
+    (pod) => isAsked || tlsModeOf(pod, "clients") !== "off" || tlsModeOf(pod, "members") !== "off",
+  );
+  if (plain.length > 0) {
+    const names = plain.map(({ metadata }) => metadata?.name ?? "").sort();
+    const problem = `the image of ${names.join(", ")} is too old for spec.tls, and serves plain connections`;
+    return report(problem, containerOf(plain[0]!)?.image, "choose a newer version");
   }
   // A newer image with its own numbering gets no settings for TLS either.
   const image = [...pods.values()].flatMap((pod) => containerOf(pod)?.image ?? []).find(isBeforeTls);
   if (isAsked && image !== undefined) {
-    const message = `spec.tls and spec.access are not applied, because the tag of ${image} names a version without TLS: choose a newer version, or give your own image a tag other than 0.1.x`;
-    return [{ level: "trouble", reason: "ImageWithoutTls", message }];
+    const problem = `spec.tls and spec.access are not applied, because the tag of ${image} names a version without TLS`;
+    return report(problem, image, "choose a newer version, or give your own image a tag other than 0.1.x");
   }
   if (old.length > 0 || memberTls !== "off" || members !== undefined) return [];
   const message =
