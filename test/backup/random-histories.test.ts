@@ -4,14 +4,10 @@ import { join } from "node:path";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { formatId } from "@rstore/proto/words/ids";
 import { Applier } from "@rstore/replica/internal/apply/applier";
-import { Metrics } from "@rstore/replica/internal/metrics";
 import type { Store } from "@rstore/replica/internal/mvcc/store";
 import { decodeConfiguration } from "@rstore/replica/internal/raft/confchange/codec";
 import { recover } from "@rstore/replica/internal/restore/recover";
 import { restore } from "@rstore/replica/internal/restore/restore";
-import { createBackupApi } from "@rstore/replica/internal/rpc/backup-service";
-import { createClientServer } from "@rstore/replica/internal/rpc/client-server";
-import { testLimits } from "@rstore/replica/internal/rpc/fake-replica";
 import type { ReplicaConfig } from "@rstore/replica/internal/runtime/config";
 import type { StateReads } from "@rstore/replica/internal/runtime/replica-api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -20,6 +16,7 @@ import { openBackups } from "../../client/src/cli/backup/restore-command.ts";
 import { runCli } from "../../client/src/testing/cli-run.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { RandomStore } from "./random-store.ts";
+import { serveBackups } from "./serve-backups.ts";
 import { contentsOf, copyState } from "./store-contents.ts";
 
 /** Set these variables to search longer or to repeat a failure. CI tries other histories for each commit. */
@@ -75,24 +72,15 @@ class BackedUp {
   /** Makes copies and increments at random moments, while the store changes. */
   async live(): Promise<void> {
     const { store } = this;
-    const server = await createClientServer({
-      api: store,
-      apis: [createBackupApi(store, { limits: testLimits })],
-      limits: testLimits,
-      metrics: new Metrics({ processMetrics: false }),
-      listen: { host: "127.0.0.1", port: 0 },
-    });
-    try {
+    await serveBackups(store, async (url) => {
       for (let left = 2 + this.#random.below(5); left > 0; left--) {
         // Empty stores and increments without changes take other paths through a restore.
         store.change(this.#random.chance(0.3) ? 0 : this.#random.below(60));
-        await this.#backUp(`http://127.0.0.1:${server.address.port}`);
+        await this.#backUp(url);
         if (this.#random.chance(0.2)) await this.#tidy(1 + this.#random.below(600));
       }
       store.change(this.#random.below(10));
-    } finally {
-      await server.close(0);
-    }
+    });
   }
 
   async #backUp(url: string): Promise<void> {

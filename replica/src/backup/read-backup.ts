@@ -90,11 +90,15 @@ function copyAccess(access: AccessReads): Uint8Array | undefined {
   return isEmpty ? undefined : encodeAccessCopy(copy);
 }
 
-/** The last time at or before `after` is included, because it shows when the first changes came. */
+/**
+ * Begins with the last time before `after`. That time shows when the first changes came, and whether the earlier backup has the
+ * same history.
+ */
 function* times(reads: StateReads, after: bigint, through: bigint): Generator<BackupPart> {
+  const first = after > 0n ? after - 1n : 0n;
   for (let last = -1n; last < through; ) {
     const found = reads
-      .revisionTimes(last < 0n ? after : last, SECTION_MAX_RECORDS)
+      .revisionTimes(last < 0n ? first : last, SECTION_MAX_RECORDS)
       .filter(({ revision }) => revision > last && revision <= through);
     if (found.length === 0) return;
     last = found.at(-1)!.revision;

@@ -1,3 +1,4 @@
+import type { BackupTime } from "@rstore/proto/backup/sections";
 import type { BackupBegin } from "@rstore/proto/rstore/v1/backup";
 import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import type { AttemptError } from "../../attempt-error.ts";
@@ -10,14 +11,16 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { staleNote } from "../stale-note.ts";
 import { BackupError } from "./backup-error.ts";
 import { BackupWriter, type WriterOptions } from "./format/backup-writer.ts";
+import { isOtherHistory, type MarkedEntry, markOf, OtherHistoryError } from "./history-mark.ts";
+import { notesIn } from "./read-notes.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupSink, BackupTarget } from "./targets/target.types.ts";
 
 export interface CreateOptions extends WriterOptions {
   /** The backup that the new one continues; undefined for a full copy. */
-  readonly after: Pick<BackupEntry, "clusterId" | "revision"> | undefined;
+  readonly after: Pick<MarkedEntry, "clusterId" | "revision" | "mark"> | undefined;
   /** The newest backup of each cluster in the target, as far as the caller knows them. */
-  readonly earlier: readonly BackupEntry[];
+  readonly earlier: readonly MarkedEntry[];
   readonly serializable: boolean;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -32,7 +35,8 @@ export interface CreateOptions extends WriterOptions {
 }
 
 /** Whether no increment can continue the earlier backup. */
-export function needsFullCopy(error: unknown): error is RstoreError {
+export function needsFullCopy(error: unknown): error is RstoreError | OtherHistoryError {
+  if (error instanceof OtherHistoryError) return true;
   return error instanceof RstoreError && (error.reason === "compacted" || error.reason === "wrong-cluster");
 }
 
@@ -46,8 +50,8 @@ const NOT_READY_BREAKS_MAX = 600;
 const PROXY_ADVICE = "remove the proxy's time limit for responses, or call a replica directly";
 
 /**
- * Writes the changes since the last backup of this cluster, or a full copy if there is none or some changes were
- * compacted.
+ * Writes the changes since the last backup of this cluster, or a full copy if there is none, some changes were
+ * compacted, or the store was set back.
  */
 export async function createNext(
   client: Client,
@@ -59,7 +63,7 @@ export async function createNext(
       return await createBackup(client, target, { ...options, after });
     } catch (error) {
       if (!needsFullCopy(error)) throw error;
-      if (error.reason === "wrong-cluster") continue;
+      if (error instanceof RstoreError && error.reason === "wrong-cluster") continue;
       options.say(`no changes can follow revision ${after.revision} (${error.message}): making a full copy`);
       break;
     }
@@ -72,7 +76,7 @@ export async function createBackup(
   client: Client,
   target: BackupTarget,
   options: CreateOptions,
-): Promise<BackupEntry> {
+): Promise<MarkedEntry> {
   const entry = await writeBackup(readParts(client, options), target, options);
   if (entry === undefined) {
     throw new BackupError("the replica ended the backup before it was complete: try again");
@@ -97,8 +101,11 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     }
   } catch (error) {
     if (signal.aborted) throw new BackupError("the backup was interrupted", { cause: error });
-    if (!serializable || !(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
-    const message = `the answering member is behind the last backup, which has revision ${request.afterRevision}: if a majority is up, leave out --serializable`;
+    if (!(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
+    const behind = `is behind the last backup, which has revision ${request.afterRevision}`;
+    const message = serializable
+      ? `the answering member ${behind}: if a majority is up, leave out --serializable`
+      : `the store ${behind}, as after a return to a snapshot of its disk: restore that backup, or write new backups to another place`;
     throw new RstoreError(error.reason, message, { cause: error });
   }
 }
@@ -138,7 +145,7 @@ export async function writeBackup(
   parts: AsyncIterable<BackupPart>,
   target: BackupTarget,
   options: CreateOptions,
-): Promise<BackupEntry | undefined> {
+): Promise<MarkedEntry | undefined> {
   let backup: OpenBackup | undefined;
   try {
     for await (const part of parts) {
@@ -149,6 +156,7 @@ export async function writeBackup(
           backup = await openBackup(target, part.value, options);
           break;
         case "section":
+          backup!.notes.push(...notesIn(part.value));
           await backup!.writer.section(part.value.kind, part.value.data);
           break;
         case "changes":
@@ -159,11 +167,16 @@ export async function writeBackup(
           options.onKeepAlive?.();
           break;
         case "end": {
-          const { writer, sink, entry } = backup!;
+          const { writer, sink, entry, notes } = backup!;
+          if (options.after !== undefined && isOtherHistory(options.after, notes)) {
+            throw new OtherHistoryError(
+              "the store has another history than the last backup, as after a return to a snapshot of its disk",
+            );
+          }
           await writer.end(Number(part.value.changes));
           await sink.commit();
           backup = undefined;
-          return { ...entry, name: sink.name, bytes: writer.bytes };
+          return { ...entry, name: sink.name, bytes: writer.bytes, mark: markOf(notes, entry.revision) };
         }
       }
     }
@@ -177,6 +190,7 @@ interface OpenBackup {
   readonly entry: Omit<BackupEntry, "name" | "bytes">;
   readonly sink: BackupSink;
   readonly writer: BackupWriter;
+  readonly notes: BackupTime[];
 }
 
 async function openBackup(
@@ -204,7 +218,7 @@ async function openBackup(
     await sink.abort();
     throw error;
   }
-  return { entry, sink, writer };
+  return { entry, sink, writer, notes: [] };
 }
 
 /**

@@ -13,8 +13,10 @@ import { readEncryptionKey } from "./encryption-key.ts";
 import type { FollowOptions } from "./follow.ts";
 import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
+import { type MarkedEntry, markOf } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import { newestChains } from "./plan-restore.ts";
+import { readNotes } from "./read-notes.ts";
 import { refuseUnencrypted } from "./refuse-unencrypted.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { FileTarget } from "./targets/file-target.ts";
@@ -172,7 +174,7 @@ async function startingPoint(
   target: BackupTarget,
   options: FollowOptions,
   clusterId: string | undefined,
-): Promise<{ readonly last: BackupEntry | undefined; readonly fullMs: number }> {
+): Promise<{ readonly last: MarkedEntry | undefined; readonly fullMs: number }> {
   const all = await listed(target);
   options.state.listed(all);
   const entries = all.filter((entry) => clusterId === undefined || entry.clusterId === clusterId);
@@ -189,32 +191,38 @@ async function continued(
   target: BackupTarget,
   entries: readonly BackupEntry[],
   { key, say }: Pick<CreateOptions, "key" | "say">,
-): Promise<readonly BackupEntry[]> {
+): Promise<readonly MarkedEntry[]> {
   const broken = entries.findLast(({ isBrokenLink }) => isBrokenLink);
   if (broken !== undefined) say(`${broken.name} is a link without its target: no increment can depend on it`);
-  const found: BackupEntry[] = [];
+  const found: MarkedEntry[] = [];
   for (const files of newestChains(entries, target.name)) {
-    const why = await whyUnusable(target, files, key);
-    if (why === undefined) found.push(files.at(-1)!);
-    else say(`${why}: no increment can follow it`);
+    const last = await lastOf(target, files, key);
+    if (typeof last === "string") say(`${last}: no increment can follow it`);
+    else found.push(last);
   }
   return found;
 }
 
-/** Reads only a few headers, because this precedes each increment. A restore takes one key for all of its backups. */
-async function whyUnusable(
+/**
+ * The last of the backups, or why no increment can follow it. Reads only the beginnings of a few, because this precedes each
+ * increment. A restore takes one key for all of its backups.
+ */
+async function lastOf(
   target: BackupTarget,
   files: readonly BackupEntry[],
   key: CreateOptions["key"],
-): Promise<string | undefined> {
-  for (const entry of new Set([files.at(-1)!, files[0]!, ...files.filter(({ bytes }) => bytes === 0)])) {
+): Promise<MarkedEntry | string> {
+  const last = files.at(-1)!;
+  let mark: MarkedEntry["mark"];
+  for (const entry of new Set([last, files[0]!, ...files.filter(({ bytes }) => bytes === 0)])) {
     try {
-      await (await openBackup(target, entry, key)).close();
+      if (entry === last) mark = markOf(await readNotes(target, last, key), last.revision);
+      else await (await openBackup(target, entry, key)).close();
     } catch (error) {
       return error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);
     }
   }
-  return undefined;
+  return { ...last, mark };
 }
 
 /** The folder is created with the first backup. */

@@ -1,7 +1,7 @@
-import { type BackupTime, decodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
+import type { BackupTime } from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
-import { openBackup } from "./open-backup.ts";
 import { expectBackupsOf, placeOfCluster } from "./plan-restore.ts";
+import { readNotes } from "./read-notes.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 import { withAdvice } from "./with-advice.ts";
@@ -62,7 +62,12 @@ export async function findRevision(
     const next = own.find(
       (entry) => entry.afterRevision > 0 && entry.afterRevision <= reached && entry.revision > reached,
     );
-    const notes = next === undefined ? [] : await readNotes(target, next, key);
+    const notes =
+      next === undefined
+        ? []
+        : await readNotes(target, next, key).catch(async (cause: unknown) => {
+            throw await withAdvice(cause, target, next.name);
+          });
     const found = next && revisionWithin(next, notes, timeMs);
     if (next === undefined || found === undefined) {
       const isClose = timeMs - reachedMs <= SAMPLE_EVERY_MS;
@@ -95,23 +100,4 @@ function revisionWithin(
   if (last === undefined) return next.revision <= entry.afterRevision ? next.revision : undefined;
   // All changes between two notes came soon after the first one. Otherwise there would be a note between them.
   return timeMs - last.timeMs < SAMPLE_EVERY_MS ? last.revision : next.revision;
-}
-
-async function readNotes(
-  target: BackupTarget,
-  entry: BackupEntry,
-  key: Uint8Array | undefined,
-): Promise<readonly BackupTime[]> {
-  const notes: BackupTime[] = [];
-  try {
-    const reader = await openBackup(target, entry, key);
-    for await (const block of reader.blocks()) {
-      // Sections come before all changes.
-      if (block.type === "changes") break;
-      if (block.kind === sectionKinds.times) notes.push(...decodeTimes(block.data));
-    }
-  } catch (cause) {
-    throw await withAdvice(cause, target, entry.name);
-  }
-  return notes;
 }

@@ -1,6 +1,6 @@
 import { create } from "@bufbuild/protobuf";
 import { ChangePacker, encodeContent } from "@rstore/proto/backup/changes";
-import { encodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
+import { encodeLeases, encodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { clientOf, ends, replica } from "../../testing/client-harness.ts";
@@ -22,6 +22,8 @@ class Source {
   leases = [{ id: 1n, ttlMs: 600_000 }];
   /** Leases that exist only while a full copy is read. */
   leasesInCopies: typeof this.leases = [];
+  /** When the store made its first change. */
+  beganMs = 1;
   reads = 0;
   leaderId = 1n;
   /** How far the clock of the answering member is ahead. */
@@ -42,6 +44,8 @@ class Source {
     yield message({
       part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now() + this.aheadMs) } },
     });
+    const times = { kind: sectionKinds.times, data: encodeTimes([{ revision: 1, timeMs: this.beganMs }]) };
+    yield message({ part: { case: "section", value: times } });
     const users = { kind: sectionKinds.access, data: Buffer.from(this.users) };
     yield message({ part: { case: "section", value: users } });
     // The remaining time differs in each answer, as in a real store.
@@ -303,6 +307,15 @@ it("an increment is written when a lease without keys has ended that only the fu
   source.leasesInCopies = [{ id: 2n, ttlMs: 600_000 }];
   await target.delete("0-10");
   await eventually(() => expect(target.names).toEqual(["10-10", "0-10", "10-10"]));
+});
+
+it("a full copy follows when the store was set back, because an increment would mix two histories", async () => {
+  const source = new Source();
+  const { target, said } = await follow(source, 3_600_000);
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  Object.assign(source, { beganMs: 2, revision: 11 });
+  await eventually(() => expect(target.names.slice(2)).toEqual(["0-11", "11-11"]));
+  expect(said).toEqual([expect.stringContaining("another history")]);
 });
 
 it("a full copy follows when the last backup is gone, because increments would lead to nothing", async () => {

@@ -7,6 +7,7 @@ import { messageFrom } from "../exit-codes.ts";
 import { BackupError, MissingKeyError, WrongKeyError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
+import type { MarkedEntry } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, isFurther, newestChains } from "./plan-restore.ts";
 import { notDeleted, Pruner } from "./pruner.ts";
@@ -55,7 +56,7 @@ export class Follower {
   readonly #target: BackupTarget;
   readonly #options: FollowOptions;
   /** The backup that the next increment continues. */
-  #last: BackupEntry | undefined;
+  #last: MarkedEntry | undefined;
   /** When the next full copy is due, as a value of `performance.now()`. */
   #copyDueMs = 0;
   /** When the next check for deleted backups is due, as a value of `performance.now()`. */
@@ -104,7 +105,7 @@ export class Follower {
   }
 
   /** `last` is the newest backup in the target, and `fullMs` the time of the newest full copy. */
-  async run(last: BackupEntry | undefined, fullMs: number): Promise<void> {
+  async run(last: MarkedEntry | undefined, fullMs: number): Promise<void> {
     const { fullEveryMs, checkEveryMs } = this.#options;
     this.#last = last;
     // The time of a copy may be in the future if a clock was wrong.
@@ -206,7 +207,7 @@ export class Follower {
     });
   }
 
-  #attempt(after: BackupEntry | undefined): Attempt {
+  #attempt(after: MarkedEntry | undefined): Attempt {
     const { state } = this.#options;
     let staleNote: string | undefined;
     const answered = (note: string | undefined): void => {
@@ -253,7 +254,7 @@ export class Follower {
   }
 
   /** Undefined if only a full copy can follow. */
-  async #increment(after: BackupEntry, options: CreateOptions): Promise<BackupEntry | "quiet" | undefined> {
+  async #increment(after: BackupEntry, options: CreateOptions): Promise<MarkedEntry | "quiet" | undefined> {
     // Somebody has removed it, or the volume is not mounted any more.
     if ((await this.#target.has?.(after)) === false) {
       this.#sayRarely(

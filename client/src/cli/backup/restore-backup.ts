@@ -5,11 +5,13 @@ import {
   type RestoreEnd,
   type RestoreResult,
 } from "@rstore/proto/backup/restore-stream";
-import { OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
+import { type BackupTime, OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
 import type { CliIo } from "../context.ts";
 import { WrongKeyError } from "./backup-error.ts";
+import { HistoryCheck } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import type { RestorePlan } from "./plan-restore.ts";
+import { notesIn } from "./read-notes.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 import { withAdvice, withKeyAdvice } from "./with-advice.ts";
@@ -25,15 +27,19 @@ export async function* readPlan(
   { files, revision: through }: RestorePlan,
   key: Uint8Array | undefined,
 ): AsyncGenerator<RestorePart> {
+  const history = new HistoryCheck();
   let reached = 0;
   for (const entry of files) {
     try {
       const reader = await openBackup(target, entry, key);
+      const notes: BackupTime[] = [];
       for await (const block of reader.blocks()) {
         if (block.type === "changes") yield { ...block, data: sliceChanges(block.data, reached, through) };
+        else if (block.kind >= OPTIONAL_KINDS_FROM) notes.push(...notesIn(block));
         // Each backup has these sections whole, so only those of the last one count.
-        else if (entry === files.at(-1) && block.kind < OPTIONAL_KINDS_FROM) yield block;
+        else if (entry === files.at(-1)) yield block;
       }
+      history.add(entry, notes);
     } catch (cause) {
       if (cause instanceof WrongKeyError)
         throw await withKeyAdvice(cause, target, { files, failed: entry }, key);

@@ -244,3 +244,17 @@ test("a restore does not take another file named db for one of etcd", async () =
   writeFileSync(join(folder, "db"), "SQLite format 3");
   expect((await runCli(["restore", folder])).stderr).toContain(`${folder} has no backup\n`);
 });
+
+test.each([
+  ["warn of a later backup with a lower revision", 3_600_000, true],
+  ["take a backup of some seconds later for a difference of clocks", 5_000, false],
+])("restore and verify %s", async (_, timeMs, warns) => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 20 });
+  await writeBackup(target, { afterRevision: 0, revision: 10, timeMs });
+  const result = { clusterId: "c2", memberId: "a1", revision: "30", keys: 20, leases: 0 };
+  vi.mocked(restoreParts).mockResolvedValueOnce(result);
+  const expected = { code: 0, stderr: warns ? expect.stringContaining("add --revision 10") : "" };
+  expect(await runCli(["restore", folder])).toMatchObject(expected);
+  expect(await runCli(["backup", "verify", folder])).toMatchObject(expected);
+});

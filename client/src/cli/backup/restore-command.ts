@@ -11,6 +11,7 @@ import { CLUSTERS_SHOWN, clustersIn, planRestore } from "./plan-restore.ts";
 import { type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 import { type RestorePart, readPlan, restoreParts } from "./restore-backup.ts";
+import { setBackWarning } from "./set-back-warning.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
 import { withAccessAdvice } from "./with-advice.ts";
@@ -181,6 +182,8 @@ export async function openBackups(
       `${plan.gap}: the newer increments can't be used, and revision ${plan.revision} is restored`,
     );
   }
+  const warning = revision === undefined ? setBackWarning(entries, plan) : undefined;
+  if (warning !== undefined) context.progress(warning);
   const from = plan.files[0]!.clusterId;
   return {
     parts: readPlan(target, plan, key),

@@ -1,14 +1,17 @@
 import { readChanges } from "@rstore/proto/backup/changes";
-import { decodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
+import { type BackupTime, decodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { BackupError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
+import { HistoryCheck } from "./history-mark.ts";
 import { listEntries } from "./list-entries.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, CLUSTERS_SHOWN, clustersIn, planRestore, type RestorePlan } from "./plan-restore.ts";
+import { notesIn } from "./read-notes.ts";
+import { setBackWarning } from "./set-back-warning.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
@@ -19,8 +22,8 @@ interface VerifyFlags {
 }
 
 interface Contents {
-  readonly changes: number;
   readonly leases: number;
+  readonly notes: readonly BackupTime[];
 }
 
 /** Reads every backup of a cluster, and reports what a restore would make of them. */
@@ -38,18 +41,24 @@ export async function verifyBackups(
   }
   const entries = backupsOf(all, flags.cluster);
   const plan = planRestore(all, target.name, { clusterId: flags.cluster });
+  const warning = setBackWarning(entries, plan);
+  if (warning !== undefined) context.progress(warning);
   const progress = new ByteProgress(context.io, "verifying", sizeOf(entries));
   const problems: string[] = [];
   const damaged = new Map<BackupEntry, string>();
   if (plan.gap !== undefined) {
     problems.push(`${plan.gap} in ${target.name}: a restore ends at revision ${plan.revision}`);
   }
-  let last: Contents = { changes: 0, leases: 0 };
+  const needed = new Set(plan.files);
+  const history = new HistoryCheck();
+  let leases = 0;
   let bytes = 0;
-  for (const entry of entries) {
+  // The needed backups come last, in the order of a restore.
+  for (const entry of [...entries.filter((entry) => !needed.has(entry)), ...plan.files]) {
     try {
       const contents = await verifyBackup(target, entry, key, (read) => progress.show(bytes + read));
-      if (entry === plan.files.at(-1)) last = contents;
+      if (entry === plan.files.at(-1)) leases = contents.leases;
+      if (needed.has(entry)) history.add(entry, contents.notes);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       damaged.set(entry, error.message);
@@ -59,7 +68,7 @@ export async function verifyBackups(
   progress.clear();
   // `--keep` may have deleted backups since they were listed. That is a problem only if a restore needs them.
   const gone = await deletedAmong([...damaged.keys()], target);
-  const skipped = gone.filter((entry) => !plan.files.includes(entry));
+  const skipped = gone.filter((entry) => !needed.has(entry));
   for (const entry of gone) {
     if (skipped.includes(entry)) damaged.delete(entry);
     else damaged.set(entry, `${entry.name} was deleted meanwhile, such as by --keep: verify again`);
@@ -73,11 +82,11 @@ export async function verifyBackups(
     const message = `${target.name} also has backups of other clusters, which are verified with --cluster`;
     context.progress([message, ...others.slice(0, CLUSTERS_SHOWN)].join("\n  "));
   }
-  const report = { ...planJson(plan), leases: last.leases, verified, bytes, problems };
+  const report = { ...planJson(plan), leases, verified, bytes, problems };
   await context.print(report, () =>
     [
       `${verified} ${plural(verified, "backup")} read, ${sizeText(bytes)}, ${problems.length === 0 ? "all intact" : `problems: ${problems.length}`}`,
-      ...(canRestore ? [planText(plan, last.leases)] : []),
+      ...(canRestore ? [planText(plan, leases)] : []),
     ].join("\n"),
   );
   if (problems.length > 0) throw new CliError(exitCodes.error, problems.join("\n"));
@@ -100,10 +109,12 @@ async function verifyBackup(
 ): Promise<Contents> {
   const reader = await openBackup(target, entry, key);
   const order = new ChangeOrder(entry);
+  const notes: BackupTime[] = [];
   let leases = 0;
-  for await (const { data, ...block } of reader.blocks()) {
-    if (block.type === "changes") order.check(data);
-    else if (block.kind === sectionKinds.leases) leases += decodeLeases(data).length;
+  for await (const block of reader.blocks()) {
+    if (block.type === "changes") order.check(block.data);
+    else if (block.kind === sectionKinds.leases) leases += decodeLeases(block.data).length;
+    else notes.push(...notesIn(block));
     progress(reader.bytesRead);
   }
   if (order.changes !== reader.changes) {
@@ -111,7 +122,7 @@ async function verifyBackup(
       `${entry.name} can't be used: ${reader.changes - order.changes} changes are missing`,
     );
   }
-  return { changes: order.changes, leases };
+  return { leases, notes };
 }
 
 /** Checks that changes ascend within the revisions of their backup. */

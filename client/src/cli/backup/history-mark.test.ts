@@ -1,0 +1,86 @@
+import { create } from "@bufbuild/protobuf";
+import { type BackupTime, encodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
+import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
+import { expect, test } from "vitest";
+import { runCli } from "../../testing/cli-run.ts";
+import { replica } from "../../testing/client-harness.ts";
+import { emptyTarget } from "../../testing/empty-target.ts";
+import { restoredParts } from "../../testing/restored-parts.ts";
+import { writeBackup } from "../../testing/write-backup.ts";
+
+type Notes = [revision: number, timeMs: number][];
+
+/** A full copy of revision 10. The note of its own revision is still to be replaced. */
+async function targetWithCopy() {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 }, [
+    [1, 100],
+    [5, 200],
+    [10, 300],
+  ]);
+  return { folder, target };
+}
+
+const increments: [string, Notes, boolean][] = [
+  [
+    "the same last note before that revision",
+    [
+      [5, 200],
+      [10, 400],
+    ],
+    true,
+  ],
+  ["no note before that revision", [[10, 400]], true],
+  [
+    "a note that the copy lacks",
+    [
+      [7, 200],
+      [10, 400],
+    ],
+    false,
+  ],
+  ["another time in that note", [[5, 250]], false],
+];
+
+test.each(increments)(
+  "verify and restore compare a copy and an increment with %s",
+  async (_, notes, continues) => {
+    const { folder, target } = await targetWithCopy();
+    await writeBackup(target, { afterRevision: 10, revision: 20 }, notes);
+    const [copy, increment] = (await target.list()).map(({ name }) => name);
+    const problem = `${increment} does not continue ${copy}`;
+    const verified = await runCli(["backup", "verify", folder]);
+    expect(verified).toMatchObject(
+      continues ? { code: 0 } : { code: 1, stderr: expect.stringContaining(problem) },
+    );
+    expect(verified.stdout.includes("a restore gives")).toBe(continues);
+    const restored = restoredParts(target);
+    if (continues) await restored;
+    else await expect(restored).rejects.toThrow(new RegExp(`${problem}.*--without ${increment}`));
+  },
+);
+
+test.each(increments)(
+  "--incremental compares the last backup and a store with %s",
+  async (_, pairs, continues) => {
+    const { folder, target } = await targetWithCopy();
+    const notes = pairs.map(([revision, timeMs]): BackupTime => ({ revision, timeMs }));
+    async function* readBackup({ afterRevision }: ReadBackupRequest) {
+      const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 20n, timeMs: 500n };
+      yield create(ReadBackupResponseSchema, { part: { case: "begin", value: begin } });
+      const times = { kind: sectionKinds.times, data: encodeTimes(notes) };
+      yield create(ReadBackupResponseSchema, { part: { case: "section", value: times } });
+      yield create(ReadBackupResponseSchema, { part: { case: "end", value: {} } });
+    }
+    const { url } = await replica({ readBackup });
+    const run = await runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]);
+    expect(run).toMatchObject({
+      code: 0,
+      stderr: continues ? "" : expect.stringContaining("another history"),
+    });
+    expect(await target.list()).toMatchObject([
+      { revision: 10 },
+      { afterRevision: continues ? 10 : 0, revision: 20 },
+    ]);
+  },
+);

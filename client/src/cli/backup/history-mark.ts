@@ -1,0 +1,44 @@
+import type { BackupTime } from "@rstore/proto/backup/sections";
+import { BackupError } from "./backup-error.ts";
+import type { BackupEntry } from "./targets/backup-name.ts";
+
+/** A store that was set back, such as by a snapshot of its disk, repeats revisions with other changes under the same cluster id. */
+export class OtherHistoryError extends BackupError {}
+
+/** A backup with the mark of its revision, if that is known. */
+export interface MarkedEntry extends BackupEntry {
+  readonly mark?: BackupTime | undefined;
+}
+
+/**
+ * The last note before the change that made a revision. It never changes, so all backups of one history agree on it.
+ * A note of the revision itself does not qualify: the store replaces it while no key changes.
+ */
+export function markOf(notes: readonly BackupTime[], revision: number): BackupTime | undefined {
+  return notes.findLast((note) => note.revision < revision);
+}
+
+/** Whether the notes of an increment show that it does not continue the earlier backup. False if either lacks the mark. */
+export function isOtherHistory(
+  { revision, mark }: Pick<MarkedEntry, "revision" | "mark">,
+  notes: readonly BackupTime[],
+): boolean {
+  const own = markOf(notes, revision);
+  if (mark === undefined || own === undefined) return false;
+  return own.revision !== mark.revision || own.timeMs !== mark.timeMs;
+}
+
+/** Compares each backup of a restore with the one before it. */
+export class HistoryCheck {
+  #earlier: MarkedEntry | undefined;
+
+  /** Throws an OtherHistoryError if a restore would mix two histories. */
+  add(entry: BackupEntry, notes: readonly BackupTime[]): void {
+    const earlier = this.#earlier;
+    this.#earlier = { ...entry, mark: markOf(notes, entry.revision) };
+    if (earlier === undefined || !isOtherHistory(earlier, notes)) return;
+    throw new OtherHistoryError(
+      `${entry.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk`,
+    );
+  }
+}

@@ -1,0 +1,45 @@
+import { SeededRandom } from "@rstore/proto/testing/seeded-random";
+import { expect, onTestFinished, test } from "vitest";
+import { runCli } from "../../client/src/testing/cli-run.ts";
+import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
+import { RandomStore } from "./random-store.ts";
+import { serveBackups } from "./serve-backups.ts";
+
+/** The store of this seed compacts nothing, and does not change during a backup. */
+const SEED = 9;
+
+/** Each call returns the same store, as a snapshot of its disk does. */
+function storeFromSnapshot(): RandomStore {
+  const store = new RandomStore(new SeededRandom(SEED), { clusterId: 0xc1n, nowMs: 0 });
+  store.change(20);
+  return store;
+}
+
+function changeUntil(store: RandomStore, revision: number): void {
+  while (store.revision < revision) store.change(1);
+}
+
+test("a store that was set back gets a full copy, although it has passed the revision of the last backup", async () => {
+  const folder = scratchDirectory("set-back");
+  onTestFinished(() => removeScratch(folder));
+  const backUp = (store: RandomStore) =>
+    serveBackups(store, (url) => runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]));
+  const [lost, setBack] = [storeFromSnapshot(), storeFromSnapshot()];
+  changeUntil(lost, lost.revision + 5);
+  expect(await backUp(lost)).toMatchObject({ code: 0 });
+
+  setBack.nowMs += 60_000;
+  expect(await backUp(setBack)).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining("the store is behind the last backup"),
+  });
+  changeUntil(setBack, lost.revision);
+  // After this pause the store notes the time of the last backup's revision, which tells nothing about the history before.
+  setBack.nowMs += 60_000;
+  changeUntil(setBack, lost.revision + 1);
+  expect(await backUp(setBack)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("the store up to revision"),
+    stderr: expect.stringContaining("the store has another history than the last backup"),
+  });
+});
