@@ -22,6 +22,15 @@ const kmsMethods = ["aws:kms", "aws:kms:dsse"] as const;
 
 const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
 
+/** The server has accepted the keys of a request that it answers with one of these. */
+const missingCodes = ["NoSuchBucket", "NoSuchKey", "NoSuchUpload"];
+
+/** The SDK passes its whole configuration to the readers of keys, but its type lacks their options. */
+interface ClientConfig extends S3ClientConfig {
+  /** Without this, the SDK reads the AWS credentials file only once. */
+  readonly ignoreCache: boolean;
+}
+
 export interface S3ClientOptions extends AttemptOptions {
   readonly silenceMaxMs?: number;
   /** Files with the names of variables take precedence: they change with their Secret, the variables of a pod don't. */
@@ -44,7 +53,8 @@ export function openS3Client(env: CliIo["env"], options: S3ClientOptions): S3Cli
 
 /**
  * The SDK keeps the keys of an AWS credentials file for ever, but a program such as Vault's agent replaces them there.
- * Servers refuse old keys with different codes, so the keys are read again after every refusal.
+ * Servers refuse old keys with different codes, so the keys are read again after every refusal. That includes a 404 without
+ * the code of something missing: VersityGW answers so to an unknown key.
  */
 function repeatWithNewKeys({ middlewareStack, config }: S3Client): void {
   middlewareStack.add(
@@ -54,6 +64,7 @@ function repeatWithNewKeys({ middlewareStack, config }: S3Client): void {
         return await next(args);
       } catch (error) {
         if (![400, 401, 403, 404].includes(statusOf(error) ?? 0)) throw error;
+        if (missingCodes.includes((error as Error).name)) throw error;
         const present = await config.credentials({ forceRefresh: true }).catch(() => used);
         if (keyFields.every((field) => present[field] === used[field])) throw error;
         return next(args);
@@ -121,7 +132,7 @@ function askForEncryption({ middlewareStack }: S3Client, read: ReadVariable): vo
 function configFrom(
   read: ReadVariable,
   { silenceMaxMs: socketTimeout = SILENCE_MAX_MS, secretFolder }: S3ClientOptions,
-): S3ClientConfig {
+): ClientConfig {
   const endpoint = read("AWS_ENDPOINT_URL_S3") ?? read("AWS_ENDPOINT_URL");
   if (endpoint !== undefined && !(/^https?:/i.test(endpoint) && URL.canParse(endpoint))) {
     const message = `AWS_ENDPOINT_URL_S3: "${maskedAddress(endpoint)}" is not a URL, such as https://minio.example:9000`;
@@ -146,8 +157,7 @@ function configFrom(
     ...(readKeys() !== undefined && {
       credentials: async () => ({ ...readKeys()!, expiration: new Date() }),
     }),
-    // Without this option, the SDK reads the AWS credentials file only once.
-    ...(readKeys() === undefined && { ignoreCache: true }),
+    ignoreCache: readKeys() === undefined,
     requestHandler: {
       connectionTimeout: CONNECT_MAX_MS,
       socketTimeout,

@@ -420,6 +420,12 @@ describe("backups in S3", () => {
     server.requests.length = 0;
     await expect(target.list()).rejects.toThrow("ExpiredToken");
     expect(server.requests, "the same keys are not tried again").toHaveLength(1);
+
+    saveKey("newer");
+    server.intercept = () => [404, errorXml("NoSuchKey")];
+    server.requests.length = 0;
+    await target.delete("missing");
+    expect(server.requests, "a missing object is no reason to change the keys").toHaveLength(1);
   });
 
   it.each([
