@@ -490,6 +490,23 @@ it("a refused deletion is reported until a retry succeeds, and failed retries do
   expect(old(target.names)).toEqual(["old 3"]);
 });
 
+it("a refused deletion is reported again after a restart, without waiting for a full copy", async () => {
+  const target = new MemoryTarget();
+  for (const [revision, timeMs] of [
+    [1, 1],
+    [2, 2],
+    [5, Date.now()],
+  ] as const) {
+    const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision, timeMs };
+    target.entries.push({ ...copy, name: `old ${revision}`, bytes: 1 });
+  }
+  target.mayDelete = false;
+  const source = new Source();
+  const { state } = await follow(source, 3_600_000, Date.now(), { target, keepMs: 60_000, checkEveryMs: 1 });
+  await eventually(() => expect(state.report.problem).toBe("old backups were not deleted: access denied"));
+  expect(source.copiesBegun).toBe(0);
+});
+
 it("a backup with a time in the future is reported, because it keeps all later ones", async () => {
   const target = new MemoryTarget();
   const copy = { clusterId: "00000000000000c1", afterRevision: 0, revision: 1, bytes: 1 };

@@ -145,7 +145,7 @@ export class Follower {
       await this.#check().catch((error: unknown) =>
         say(`the backups were not checked: ${messageFrom(error)}`),
       );
-      if (await this.#pruner.retryDeletion()) await this.#prune();
+      if (await this.#pruner.isDue()) await this.#prune();
       this.#checkDueMs = performance.now() + checkEveryMs;
     }
     if (this.#hasGap || performance.now() >= this.#copyDueMs) await this.#copy();

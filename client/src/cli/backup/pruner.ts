@@ -19,6 +19,7 @@ export class Pruner {
   readonly #options: PrunerOptions;
   /** The name of the backup whose deletion has failed. */
   #undeleted: string | undefined;
+  #hasListed = false;
 
   constructor(target: BackupTarget, options: PrunerOptions) {
     this.#target = target;
@@ -32,6 +33,7 @@ export class Pruner {
     // A volume that is not mounted looks empty, and its backups are there again when it is back.
     if (entries.length === 0) return;
     state.listed(entries);
+    this.#hasListed = true;
     if (keepMs === undefined) return;
     const own = entries.filter((entry) => entry.clusterId === clusterId);
     const warning = futureWarning(own);
@@ -50,11 +52,11 @@ export class Pruner {
   }
 
   /**
-   * Retries the failed deletion. Returns false if it fails again, or if none has failed.
-   * Cheaper than `prune`, which reads a full copy.
+   * Whether to prune before the next full copy: once after the start, because the process before may have left backups, and when
+   * the retry of a failed deletion succeeds. That retry is cheaper than `prune`, which reads a full copy.
    */
-  async retryDeletion(): Promise<boolean> {
-    if (this.#undeleted === undefined) return false;
+  async isDue(): Promise<boolean> {
+    if (this.#undeleted === undefined) return !this.#hasListed && this.#options.keepMs !== undefined;
     return this.#delete(this.#undeleted).then(
       () => true,
       () => false,
