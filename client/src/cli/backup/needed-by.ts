@@ -1,3 +1,4 @@
+import { restorable } from "./restorable.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 
 /** An increment that could not be restored any more without the chosen backups; undefined if there is none. */
@@ -14,24 +15,4 @@ export function neededBy(
     if (orphan !== undefined) return orphan;
   }
   return undefined;
-}
-
-/** Whether the backups of a cluster lead to a revision. */
-function restorable(entries: readonly BackupEntry[]): (revision: number) => boolean {
-  const copies = entries.filter(({ afterRevision }) => afterRevision === 0);
-  const increments = entries.filter(({ afterRevision }) => afterRevision > 0);
-  copies.sort((a, b) => a.revision - b.revision);
-  increments.sort((a, b) => a.afterRevision - b.afterRevision);
-  const spans: { readonly from: number; to: number }[] = [];
-  let seen = 0;
-  for (const { revision } of copies) {
-    const last = spans.at(-1);
-    if (last !== undefined && revision <= last.to) continue;
-    const span = { from: revision, to: revision };
-    for (; seen < increments.length && increments[seen]!.afterRevision <= span.to; seen++) {
-      span.to = Math.max(span.to, increments[seen]!.revision);
-    }
-    spans.push(span);
-  }
-  return (revision) => spans.some(({ from, to }) => from <= revision && revision <= to);
 }

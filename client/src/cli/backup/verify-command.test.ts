@@ -21,6 +21,18 @@ test("verify reports an increment that is missing between others", async () => {
   );
 });
 
+test("verify warns of older increments that lack a backup before them", async () => {
+  const { folder, target } = emptyTarget();
+  const write = (afterRevision: number, revision: number) => writeBackup(target, { afterRevision, revision });
+  await Promise.all([write(0, 10), write(20, 30), write(30, 40), write(0, 50)]);
+  expect(await runCli(["backup", "verify", folder])).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/2 older increments from .*030Z to .*040Z can't be restored/),
+  });
+  await write(10, 20);
+  expect(await runCli(["backup", "verify", folder])).toMatchObject({ code: 0, stderr: "" });
+});
+
 test("verify says what a restore gives although a backup that it does not need is damaged", async () => {
   const { folder, target } = emptyTarget();
   await writeBackup(target, { afterRevision: 0, revision: 10 });

@@ -11,6 +11,7 @@ import { listEntries } from "./list-entries.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, CLUSTERS_SHOWN, clustersIn, planRestore, type RestorePlan } from "./plan-restore.ts";
 import { notesIn } from "./read-notes.ts";
+import { restorable } from "./restorable.ts";
 import { setBackWarning } from "./set-back-warning.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
@@ -41,8 +42,9 @@ export async function verifyBackups(
   }
   const entries = backupsOf(all, flags.cluster);
   const plan = planRestore(all, target.name, { clusterId: flags.cluster });
-  const warning = setBackWarning(entries, plan);
-  if (warning !== undefined) context.progress(warning);
+  for (const warning of [setBackWarning(entries, plan), orphanWarning(entries, plan)]) {
+    if (warning !== undefined) context.progress(warning);
+  }
   const progress = new ByteProgress(context.io, "verifying", sizeOf(entries));
   const problems: string[] = [];
   const damaged = new Map<BackupEntry, string>();
@@ -90,6 +92,15 @@ export async function verifyBackups(
     ].join("\n"),
   );
   if (problems.length > 0) throw new CliError(exitCodes.error, problems.join("\n"));
+}
+
+/** Older increments without the backups before them count as no problem, because a lifecycle rule leaves some each day. */
+function orphanWarning(entries: readonly BackupEntry[], plan: RestorePlan): string | undefined {
+  const canReach = restorable(entries);
+  const orphans = entries.filter(({ revision }) => revision < plan.revision && !canReach(revision));
+  if (orphans.length === 0) return undefined;
+  const [from, to] = [orphans[0]!, orphans.at(-1)!].map(({ timeMs }) => new Date(timeMs).toISOString());
+  return `warning: ${orphans.length} older ${plural(orphans.length, "increment")} from ${from} to ${to} can't be restored, because an earlier backup is missing. A restore of the newest state is not affected`;
 }
 
 /** The backups that the target no longer lists. Empty if listing fails, so that their problems are still reported. */
