@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
 import { emptyTarget } from "../../testing/empty-target.ts";
+import { restoredParts } from "../../testing/restored-parts.ts";
 import { writeBackup } from "../../testing/write-backup.ts";
 import { planRestore } from "./plan-restore.ts";
 import { readPlan, restoreParts } from "./restore-backup.ts";
@@ -257,4 +258,28 @@ test.each([
   const expected = { code: 0, stderr: warns ? expect.stringContaining("add --revision 10") : "" };
   expect(await runCli(["restore", folder])).toMatchObject(expected);
   expect(await runCli(["backup", "verify", folder])).toMatchObject(expected);
+});
+
+test("the revision is raised above that of a backup which --without leaves out, since clients have seen it", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  await writeBackup(target, { afterRevision: 10, revision: 20 });
+  const [, increment] = await target.list();
+  vi.mocked(restoreParts).mockResolvedValueOnce({
+    clusterId: "c2",
+    memberId: "a1",
+    revision: "21",
+    keys: 0,
+    leases: 0,
+  });
+  await runCli(["restore", folder, "--without", increment!.name, "--raise-revision", "1"]);
+  expect(vi.mocked(restoreParts).mock.lastCall?.[2]).toMatchObject({ revision: 21n });
+});
+
+test("a restore takes users and roles only from its last backup", async () => {
+  const { target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10, users: "alice and bob" });
+  await writeBackup(target, { afterRevision: 10, revision: 20, users: "alice" });
+  const parts = await restoredParts(target);
+  expect(parts.map(({ data }) => Buffer.from(data).toString())).toEqual(["alice"]);
 });

@@ -147,3 +147,18 @@ test.each(["backup list", "backup verify", "restore"])(
     });
   },
 );
+
+test.each([
+  ["a change is repeated", { changes: [11, 11] }, "revision 11 follows revision 11"],
+  ["a change belongs to the backup before", { changes: [10] }, "revision 10 follows revision 10"],
+  ["a change is later than the backup", { changes: [21] }, "revision 21 follows revision 10"],
+  ["changes are missing", { changes: [11], count: 3 }, "2 changes are missing"],
+])("verify reports a backup with right checksums in which %s", async (_, contents, problem) => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10, changes: [9, 10] });
+  await writeBackup(target, { afterRevision: 10, revision: 20, ...contents });
+  expect(await runCli(["backup", "verify", folder])).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(problem),
+  });
+});
