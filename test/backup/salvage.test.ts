@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { put, WrittenDisk } from "@rstore/replica/internal/salvage/salvage-harness";
 import { expect, test } from "vitest";
@@ -59,6 +59,15 @@ test("a new cluster imports the keys of a disk that a recovery refuses (B7)", as
     ["last", "only in the log"],
     ["\xff\0", "\xff\0"],
   ]);
+});
+
+test("a salvage is incomplete if later writes may be missing, although it has every key of the store", async () => {
+  const folder = await writeDisk();
+  for (const name of ["log", "raft"]) rmSync(join(folder, name), { recursive: true, force: true });
+  expect(await rstore(undefined, ["salvage", folder, scratchDirectory("salvaged")])).toMatchObject({
+    code: 8,
+    stdout: expect.stringMatching(/Verified 4 of the 4 keys.*\nLater writes may be missing/),
+  });
 });
 
 test("swapped arguments, a wrong folder and the remains of an interrupted run are refused", async () => {

@@ -1,4 +1,4 @@
-import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { TxnOperation } from "../apply/operation.ts";
@@ -80,6 +80,12 @@ test("the value before a damaged one is uncertain", async () => {
     verified: { b: "banana" },
     uncertain: { a: "apple" },
   });
+});
+
+test("a value from before its key was deleted and created again is not offered", async () => {
+  const path = await written((disk) => disk.write(remove("a"), put("a", "apricot")).then(() => disk.flush()));
+  damage(path, store, "apricot");
+  expect(await salvaged(path)).toEqual({ ...both, revision: 5, verified: { b: "banana" }, lost: ["a"] });
 });
 
 test("the log is applied up to the entry that compares a lost value, and no part of that entry", async () => {
@@ -193,6 +199,15 @@ test("a store that was set aside long ago is ignored, also if the newer one has 
   cpSync(join(await written(), "store"), join(path, "damaged-store"), { recursive: true });
   writeFileSync(join(path, store), readFileSync(join(path, store)).fill(0, 0, 8192));
   expect(await salvaged(path)).toMatchObject({ uncertain: { a: "apple", b: "berry" } });
+});
+
+test("of two stores that were set aside, the newer one is read", async () => {
+  const path = await written((disk) => disk.write(put("b", "berry")).then(() => disk.flush()));
+  cpSync(join(await written(), "store"), join(path, "damaged-store"), { recursive: true });
+  renameSync(join(path, "store"), join(path, "damaged-store", "newer"));
+  // Otherwise the log would bring the older store up to date.
+  damage(path, log, "berry");
+  expect(await salvaged(path)).toMatchObject({ revision: 4, verified: { a: "apple", b: "berry" } });
 });
 
 function recordsOf({ directory }: WrittenDisk, table: Table): KvWrite[] {
