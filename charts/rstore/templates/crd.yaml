@@ -1605,7 +1605,7 @@ spec:
                           - lastIndex
                       description: The disks that are left.
                     startedTime:
-                      description: When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end.
+                      description: When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end, unless the lost cluster elects a leader.
                       type: string
                       format: date-time
                   required:

@@ -24,7 +24,7 @@ import {
   obstaclesOf,
 } from "./obstacles.ts";
 import { type Finding, mergeOutcomes, type Outcome, type Proposal, progress, trouble } from "./outcome.ts";
-import { planLostMajority, planRecovery } from "./recovery.ts";
+import { planLostMajority } from "./recovery.ts";
 import { planReplace } from "./replace.ts";
 import { planIdleRestarts, planRollingChange } from "./rolling-change.ts";
 import { planScaleIn } from "./scale-in.ts";
@@ -41,6 +41,7 @@ import {
 } from "./slots.ts";
 import { findSharedNode } from "./spread.ts";
 import { findStalledWrites } from "./stalled-writes.ts";
+import { planStartedRecovery } from "./started-recovery.ts";
 import type { Step } from "./step.ts";
 import { explainTwoClusters, findForeignClaims } from "./two-clusters.ts";
 import { findUnreportedNodes } from "./unreported-nodes.ts";
@@ -120,7 +121,8 @@ function planAll(view: View): Outcome {
   }
   if (input.spec.paused) return planPaused(view);
   const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);
-  if (recovery?.startedTime !== undefined) return mergeOutcomes([always, planRecovery(view, recovery)]);
+  if (recovery?.startedTime !== undefined)
+    return mergeOutcomes([always, planStartedRecovery(view, recovery)]);
   if (input.status.clusterId === undefined) return mergeOutcomes([always, planBootstrap(view)]);
   if (!view.settled) return mergeOutcomes([always, planUnsettled(view)]);
   if (view.configuration?.isLeaderSilent === true) return mergeOutcomes([always, planWithSilentLeader(view)]);

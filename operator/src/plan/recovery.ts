@@ -1,22 +1,13 @@
 import { chooseSurvivor, recoveryPlanId } from "@rstore/proto/backup/recovery-plan";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, RecoveryStatus } from "../api/v1alpha1/types.ts";
-import { explainUnreachableNodes } from "./explain-stuck.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
-import { isLastOfMajority } from "./membership.ts";
 import type { Slot } from "./observation.ts";
-import {
-  type Finding,
-  mergeOutcomes,
-  type Outcome,
-  progress,
-  trouble,
-  troubleWithAdvice,
-} from "./outcome.ts";
+import { type Finding, type Outcome, progress, trouble, troubleWithAdvice } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
-import { describeSlots, restoreFailureNote, slotsWithDisks, startSlots } from "./slots.ts";
+import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
   clusterIdsOf,
@@ -209,7 +200,7 @@ function explainLostStores(view: View, slots: readonly Slot[], isOtherLeft: bool
   return [`${problem}, and ${advice}`];
 }
 
-function warnOfDeletedData(view: View, slots: readonly Slot[]): readonly string[] {
+export function warnOfDeletedData(view: View, slots: readonly Slot[]): readonly string[] {
   const withFiles = indicesOf(slots.filter((slot) => !hasLostDirectory(slot)));
   const withoutFiles = indicesOf(slots.filter(hasLostDirectory));
   const save = `The store can't go on with ${describeSlots(view, withoutFiles)}, whose files were deleted. Run \`rstore export --serializable\` there to save the keys, check the file with \`rstore import --dry-run\`, and only then delete claim and pod`;
@@ -241,84 +232,14 @@ function updateMute(view: View, mute: readonly Slot[]): readonly Step[] {
   return restarts.length === 0 ? [] : [...maybeSetTemplate(view, reason), ...restarts];
 }
 
-/** Keeps a process on every disk that is left, since the store may have been stopped during the recovery. */
-export function planRecovery(view: View, recovery: RecoveryStatus): Outcome {
-  const slots = recovery.disks.map(({ slot }) => slot);
-  const count = Math.max(...slots) + 1;
-  const steps = startSlots(view, count, "the recovery needs a process in this slot");
-  const findings = explainUnreachableNodes(view, slots);
-  return mergeOutcomes([{ steps }, continueRecovery(view, recovery), { findings }]);
-}
-
-/** Begins the new cluster with the chosen disk, and then resets the other disks for new members. */
-function continueRecovery(view: View, recovery: RecoveryStatus): Outcome {
-  const { slot: index, clusterId } = recovery;
-  const slot = view.slot(index);
-  const report = slot?.report;
-  if (report?.kind === "blank") {
-    const reason = `the disk in slot ${index} is lost, too: another plan is needed`;
-    return {
-      steps: [{ kind: "recordRecovery", recovery: undefined, reason }],
-      findings: [recovering(reason)],
-    };
-  }
-  if (report?.kind !== "member" || report.clusterId === clusterId) return recoverDisk(view, slot, index);
-  const old = orderedSlots(view).flatMap(({ index: slot, report }): Step[] => {
-    if (report.kind !== "member" && report.kind !== "removed") return [];
-    if (report.clusterId !== clusterId) return [];
-    const { memberId } = report;
-    const reason = "the new cluster has begun: the data of the old one is set aside";
-    const removedIndex = report.kind === "removed" ? report.removedIndex : 1n;
-    return [{ kind: "resetMember", slot, memberId, clusterId, removedIndex, reason }];
-  });
-  const silent = recovery.disks.filter((disk) => view.slot(disk.slot)?.report.kind === "silent");
-  if (old.length + silent.length > 0 || !view.settled) {
-    const waits =
-      silent.length === 0
-        ? ""
-        : `: waiting for ${describeSlots(
-            view,
-            silent.map((disk) => disk.slot),
-          )}`;
-    return { steps: old, findings: [recovering(`the new cluster ${report.clusterId} has begun${waits}`)] };
-  }
-  const reason = `cluster ${report.clusterId} goes on with the data of slot ${index}`;
-  const first = { clusterId: report.clusterId, memberId: report.memberId };
-  return { steps: [{ kind: "endRecovery", first, reason }], findings: [recovering(reason)] };
-}
-
-/** The process recovers the disk before its replica starts. */
-function recoverDisk(view: View, slot: Slot | undefined, index: number): Outcome {
-  const replica = slot?.replica;
-  if (replica === undefined || replica.deleting || replica.restores === true) {
-    const message = `the disk in slot ${index} is being recovered${restoreFailureNote(slot)}`;
-    const waiting = replica?.waiting ?? "Starting";
-    if (waiting === "Starting") return { findings: [recovering(message)] };
-    return { findings: [recovering(message), trouble(`Pod${waiting}`, message)] };
-  }
-  if (slot !== undefined && isLastOfMajority(view, slot)) {
-    return {
-      findings: [majorityLost(["the recovery waits", ...warnOfDeletedData(view, [slot])].join(". "))],
-    };
-  }
-  const reason = `the process starts again to recover the disk in slot ${index}`;
-  return {
-    steps: [
-      ...maybeSetTemplate(view, reason),
-      { kind: "restartSlot", slot: index, replicaUid: replica.uid, how: "delete", reason },
-    ],
-    findings: [recovering(reason)],
-  };
-}
-
 function indicesOf(slots: readonly Slot[]): readonly number[] {
   return slots.map(({ index }) => index);
 }
 
-function recovering(message: string): Finding {
+export function recovering(message: string): Finding {
   return progress("Recovering", message);
 }
 
-function majorityLost(message: string): Finding {
+export function majorityLost(message: string): Finding {
   return trouble("MajorityLost", message);
 }

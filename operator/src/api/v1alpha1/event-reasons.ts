@@ -11,7 +11,8 @@ export const eventReasons = {
   GrowVolume: "The claim of a slot was resized to the size in the spec.",
   FoundCluster: "The cluster was bootstrapped on one member.",
   RestoreBackup: "A new store begins with the backup in `spec.restoreFrom`.",
-  FenceLostMembers: "The majority is lost for good. A new cluster begins with the disk in `status.recovery`.",
+  FenceLostMembers:
+    "The majority is lost for good. A new cluster begins with the disk in `status.recovery`. Also sent when such a recovery is given up.",
   Recover: "The new cluster serves with what was on that disk, and gets its other members.",
   ChangeMembers: "The members of the cluster, or their votes, were changed.",
   TransferLeadership: "The leader was asked to hand over to another member.",

@@ -38,7 +38,7 @@ export const recoveryStatusSchema = z
     startedTime: timestamp
       .optional()
       .describe(
-        "When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end.",
+        "When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end, unless the lost cluster elects a leader.",
       ),
   })
   .describe(

@@ -466,3 +466,61 @@ conditions:
   Available: "True Serving: 0 of 1 voters are alive and caught up"
   Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 1"
   Degraded: "True NodeUnreachable: the node of slot 1 is unreachable. If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service"
+---
+title: "the lost disks come back and elect a leader while the recovery waits: it is given up"
+given:
+  spec: { replicas: 3 }
+  status: { recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots: [ { says: silent 60, replica: Unschedulable, restores: true }, { says: member b }, { says: member c } ]
+  configuration: { voters: a b c, dead: a }
+steps:
+  - "recordRecovery none # cluster c1 has a leader again: the recovery is given up"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Recovering: cluster c1 has a leader again: the recovery is given up"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-0"
+---
+title: "the old cluster has a leader beside the new one: its disks are not reset"
+given:
+  spec: { replicas: 3 }
+  status: { recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots: [ { says: foreign x, restores: true }, { says: member b }, { says: member c } ]
+  configuration: { voters: a b c, dead: a }
+steps:
+  - "recordRecovery none # cluster c1 has a leader again: the recovery is given up"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Recovering: cluster c1 has a leader again: the recovery is given up"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-0"
+---
+title: "a lost disk that has come back is not reset"
+given:
+  spec: { replicas: 3 }
+  status: { recovery: { plan: a-2-90, slot: 0, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots: [ { says: foreign a, restores: true }, { says: leaderless b 60 2@99 }, { says: blank c2 } ]
+  configuration: { voters: a }
+steps:
+  - "endRecovery c2 a # cluster c2 goes on with the data of slot 0"
+conditions:
+  Progressing: "True Recovering: cluster c2 goes on with the data of slot 0"
+---
+title: "a disk whose log has grown since the plan is not reset"
+given:
+  spec: { replicas: 5 }
+  status: { recovery: { plan: b-2-95, slot: 1, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }, { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots: [ { says: leaderless a 60 3@99 }, { says: foreign b, restores: true } ]
+  configuration: { voters: b }
+steps:
+  - "endRecovery c2 b # cluster c2 goes on with the data of slot 1"
+conditions:
+  Progressing: "True Recovering: cluster c2 goes on with the data of slot 1"
+---
+title: "a disk of the plan is not reset before it has told where its log ends"
+given:
+  spec: { replicas: 5 }
+  status: { recovery: { plan: b-2-95, slot: 1, clusterId: c1, disks: [ { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }, { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 } ], startedTime: "1970-01-01T02:46:00.000Z" } }
+  slots: [ { says: no-status a }, { says: foreign b, restores: true } ]
+  configuration: { voters: b }
+steps: []
+conditions:
+  Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 0"
