@@ -55,7 +55,26 @@ export function comesBackFromBackups(world: World): Promise<void> {
     expect((await site.pods()).map(({ metadata }) => metadata?.uid)).toEqual(
       pods.map(({ metadata }) => metadata?.uid),
     );
+    await joinsWithEmptiedVolume(site, pods[0]!);
   });
+}
+
+/** The pod that has restored the backup still has its container `restore`, which must not begin a second cluster. */
+async function joinsWithEmptiedVolume(site: Site, pod: V1Pod): Promise<void> {
+  const old = (await site.read()).status?.members?.find(({ slot }) => slot === 0)?.id;
+  await site.write("after-restore");
+  site.world.standIn.replicaOf(pod)!.crashAndEmptyVolume();
+  const { summary } = await eventually(
+    "the member to be replaced",
+    async () => {
+      const { status } = await site.read();
+      const isReplaced = status?.members?.every(({ id }) => id !== old) === true;
+      return isReplaced || status?.summary === "TwoClusters" ? status : undefined;
+    },
+    wait,
+  );
+  expect(summary).not.toBe("TwoClusters");
+  await site.expectWhole(3);
 }
 
 async function loseStore(site: Site): Promise<void> {

@@ -256,7 +256,7 @@ export class Imitation {
     const running = this.#pods.get(slot);
     if (running !== undefined) await this.#writeSecrets(pod);
     const replica = running ?? (await this.#run(pod, slot));
-    replica?.keep(performance.now());
+    replica?.keep(pod, performance.now());
     const status = await replica?.status();
     const name = `${store}-${slot}`;
     const now = this.#read<V1Pod>("Pod", name);

@@ -68,7 +68,7 @@ export class Kubelet {
     const replica =
       this.#pods.get(uidOf(pod)) ?? (volume === undefined ? undefined : await this.#make(pod, volume));
     if (replica === undefined) return;
-    replica.keep(performance.now());
+    replica.keep(pod, performance.now());
     const status = await replica.status();
     const text = JSON.stringify(status);
     if (this.#written.get(replica.uid) === text) return;

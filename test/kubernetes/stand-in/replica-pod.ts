@@ -1,10 +1,10 @@
 import type { ChildProcess } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { get } from "node:http";
 import { get as getSecurely } from "node:https";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { V1Pod } from "@rstore/operator/internal/kube/objects";
+import type { V1Container, V1Pod } from "@rstore/operator/internal/kube/objects";
 import { runCommandLine, spawnLogged } from "./command-line.ts";
 
 export interface ReplicaPodOptions {
@@ -35,6 +35,8 @@ const probePeriodMs = 1000;
 export class ReplicaPod {
   readonly ip: string;
   readonly #options: ReplicaPodOptions;
+  /** As last seen. Each container gets its annotations when it starts. */
+  #pod: V1Pod;
   #child: ChildProcess | undefined;
   #exitCode: number | undefined;
   #restarts = 0;
@@ -50,6 +52,7 @@ export class ReplicaPod {
 
   constructor(options: ReplicaPodOptions) {
     this.#options = options;
+    this.#pod = options.pod;
     this.ip = options.ip;
     this.#isInitialized = options.pod.spec?.initContainers === undefined;
   }
@@ -63,7 +66,8 @@ export class ReplicaPod {
   }
 
   /** Starts the process if it is due. */
-  keep(nowMs: number): void {
+  keep(pod: V1Pod, nowMs: number): void {
+    this.#pod = pod;
     if (this.#child !== undefined || this.#ending || nowMs < this.#startAtMs) return;
     const { dataFolder } = this.#options;
     mkdirSync(dataFolder, { recursive: true });
@@ -85,7 +89,7 @@ export class ReplicaPod {
 
   #spawnInitializer(): ChildProcess {
     const [container] = this.#options.pod.spec!.initContainers!;
-    const child = runCommandLine(container!, { ...this.#options, env: this.#environment() });
+    const child = runCommandLine(container!, { ...this.#options, env: this.#environment(container!) });
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.#said = text;
     });
@@ -93,8 +97,9 @@ export class ReplicaPod {
   }
 
   #spawnReplica(): ChildProcess {
-    const { program, cacheFolder, logFile } = this.#options;
-    const env = { UV_THREADPOOL_SIZE: "8", NODE_COMPILE_CACHE: cacheFolder, ...this.#environment() };
+    const { pod, program, cacheFolder, logFile } = this.#options;
+    const own = this.#environment(pod.spec!.containers[0]!);
+    const env = { UV_THREADPOOL_SIZE: "8", NODE_COMPILE_CACHE: cacheFolder, ...own };
     return spawnLogged([process.execPath, "--import", hook, program], { env, logFile });
   }
 
@@ -133,9 +138,16 @@ export class ReplicaPod {
     };
   }
 
-  /** Kills the process like a power failure. It is restarted when the node is back. */
+  /** Kills the process like a power failure. When the node is back, the pod starts again with its first container. */
   crash(): void {
+    this.#isInitialized = this.#pod.spec?.initContainers === undefined;
     this.#child?.kill("SIGKILL");
+  }
+
+  /** Like a restart of a machine whose local disk does not keep its files. */
+  crashAndEmptyVolume(): void {
+    this.crash();
+    rmSync(this.#options.dataFolder, { recursive: true, maxRetries: 3 });
   }
 
   /** Stops the process. Returns whether it has ended. */
@@ -167,11 +179,11 @@ export class ReplicaPod {
   }
 
   /** Environment of the container, with the pod's address and folder. */
-  #environment(): Record<string, string> {
-    const { pod, ip, dataFolder, names, secrets } = this.#options;
+  #environment({ env = [] }: V1Container): Record<string, string> {
+    const { ip, dataFolder, names, secrets } = this.#options;
     const values: Record<string, string> = {};
-    for (const { name, value, valueFrom } of pod.spec?.containers[0]?.env ?? []) {
-      const text = valueFrom?.fieldRef?.fieldPath === "metadata.name" ? pod.metadata?.name : value;
+    for (const { name, value, valueFrom } of env) {
+      const text = value ?? fieldOf(this.#pod, valueFrom?.fieldRef?.fieldPath);
       values[name] = (text ?? "").replace(/\$\((\w+)\)/g, (whole, other: string) => values[other] ?? whole);
     }
     for (const [name, value] of Object.entries(values)) {
@@ -180,4 +192,10 @@ export class ReplicaPod {
     }
     return { ...values, RSTORE_DATA_DIR: join(dataFolder, "data"), RSTORE_TEST_POD_NAMES: names };
   }
+}
+
+/** The fields of the downward API that the operator uses. */
+function fieldOf({ metadata }: V1Pod, path = ""): string | undefined {
+  if (path === "metadata.name") return metadata?.name;
+  return metadata?.annotations?.[path.match(/^metadata\.annotations\['(.+)'\]$/)?.[1] ?? ""];
 }

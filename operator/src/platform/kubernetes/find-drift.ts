@@ -3,6 +3,7 @@ import { StepOutdatedError } from "../step-outdated-error.ts";
 import type { ActContext } from "./act-context.ts";
 import { applyOwn } from "./apply-own.ts";
 import { applyStatefulSet, nextStatefulSet, workingStatefulSet } from "./apply-stateful-set.ts";
+import { endOfRestore, needsEndOfRestore } from "./backup/restore-container.ts";
 import { budgetNumber } from "./budget-number.ts";
 import {
   buildBudget,
@@ -13,7 +14,7 @@ import {
 } from "./build-objects.ts";
 import { growVolume, isRenewalDue, renewStatefulSet } from "./grow-volume.ts";
 import { keepClaim, missingMarks } from "./keep-claims.ts";
-import { names, objectKey, voterLabel } from "./names.ts";
+import { names, objectKey, podRef, voterLabel } from "./names.ts";
 import { letsIn } from "./operator-peer.ts";
 import { isBeingRecreated, podsToRelease, releasePods } from "./pod-owners.ts";
 import { applyBudget } from "./set-budget.ts";
@@ -45,6 +46,7 @@ export function findDrift(parts: DriftParts): readonly Drift[] {
     ...policyToRemove(parts),
     ...budgetDrift(parts),
     ...claimDrift(parts),
+    ...restoreDrift(parts),
     ...statefulSetDrift(parts),
     ...volumeDrift(parts),
   ];
@@ -114,6 +116,16 @@ function claimDrift({ store, objects }: DriftParts): readonly Drift[] {
       ? []
       : [{ object: objectKey(claim), correct: (context: ActContext) => keepClaim(context, slot, claim) }],
   );
+}
+
+function restoreDrift({ store, objects }: DriftParts): readonly Drift[] {
+  return [...objects.pods].flatMap(([slot, pod]) => {
+    if (!needsEndOfRestore(objects.resource.status, pod)) return [];
+    const ref = podRef(store, slot);
+    const metadata = { uid: pod.metadata?.uid, annotations: endOfRestore };
+    const correct = async ({ client }: ActContext) => void (await client.mergePatch(ref, { metadata }));
+    return [{ object: `Pod ${ref.name}`, correct }];
+  });
 }
 
 function statefulSetDrift(parts: DriftParts): readonly Drift[] {

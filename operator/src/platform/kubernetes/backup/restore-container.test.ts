@@ -3,7 +3,7 @@ import { restoreSchema } from "../../../api/v1alpha1/backup-schema.ts";
 import type { ReplicatedStore, ReplicatedStoreStatus } from "../../../api/v1alpha1/types.ts";
 import { buildPodTemplate } from "../pod-template.ts";
 import { storeFrom } from "../store.ts";
-import { restoresData, withRestore } from "./restore-container.ts";
+import { endOfRestore, needsEndOfRestore, restoresData, withRestore } from "./restore-container.ts";
 
 const restoreFrom = { s3: { url: "s3://b/demo" } };
 const store = storeFrom({
@@ -32,7 +32,7 @@ it("the pod of the chosen slot recovers its disk before its replica starts", () 
   const recovering = withRestore(store, status, template);
   expect(recovering.spec?.initContainers).toMatchObject([
     {
-      command: ["/bin/sh", "-c", 'case $RSTORE_NAME in *-2) exec "$@" ;; esac', "restore"],
+      command: ["/bin/sh", "-c", expect.stringContaining("case $RSTORE_NAME in *-2)"), "restore"],
       args: ["rstore", "recover", "--in-place", "--if-needed", "--confirm", plan],
       volumeMounts: template.spec?.containers[0]?.volumeMounts,
     },
@@ -43,6 +43,18 @@ it("the pod of the chosen slot recovers its disk before its replica starts", () 
   const restored = withRestore(store, { restore: { startedTime: "" } }, template);
   expect(restoresData(store, status, restored)).toBe(false);
   expect(restoresData(store, status, template)).toBeUndefined();
+});
+
+it("the container of a restore is switched off once, when the store has its cluster", () => {
+  const restoring = { restore: { startedTime: "" } };
+  const recovering = { ...founded, recovery: { ...shown, startedTime: "2026-01-01T00:00:00.000Z" } };
+  for (const status of [restoring, recovering]) {
+    const pod = withRestore(store, status, template);
+    expect(needsEndOfRestore(status, pod)).toBe(false);
+    expect(needsEndOfRestore(founded, pod)).toBe(true);
+  }
+  expect(needsEndOfRestore(founded, { metadata: { annotations: endOfRestore } })).toBe(false);
+  expect(needsEndOfRestore(founded, template)).toBe(false);
 });
 
 it("a restore does not use the backups in restoreFrom.without", () => {

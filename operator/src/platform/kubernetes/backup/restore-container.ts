@@ -3,8 +3,21 @@ import type { V1Container, V1Pod, V1PodTemplateSpec } from "../../../kube/object
 import type { Store } from "../store.ts";
 import { type PlaceSettings, placeSettings } from "./place.ts";
 
-/** Annotation of pods that restore data: what they restore. */
+/** Annotation of pods that restore data: what they restore, or `ended`. */
 const restoreAnnotation = "rstore.dev/restore-from";
+const ended = "ended";
+
+/** The kubelet reads the annotation again at each start of the container. */
+const markVariable = {
+  name: "RESTORE_FROM",
+  valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${restoreAnnotation}']` } },
+};
+
+/**
+ * The annotation that switches the container off. It runs again after each restart of its node, and would begin a second
+ * cluster if the volume has lost its files.
+ */
+export const endOfRestore = { [restoreAnnotation]: ended };
 
 export const restoreContainerName = "restore";
 
@@ -32,13 +45,14 @@ export function withRestore(
   if (restore === undefined || replica === undefined) return template;
   const { slot, args, container = {}, volumes = [] } = restore;
   const { ports: _ports, startupProbe: _s, livenessProbe: _l, readinessProbe: _r, ...shared } = replica;
+  const script = `case $RSTORE_NAME in *-${slot}) [ "$${markVariable.name}" = ${ended} ] || exec "$@" ;; esac`;
   const first = {
     ...shared,
     ...container,
     name: restoreContainerName,
-    command: ["/bin/sh", "-c", `case $RSTORE_NAME in *-${slot}) exec "$@" ;; esac`, "restore"],
+    command: ["/bin/sh", "-c", script, "restore"],
     args: ["rstore", ...args],
-    env: [...(replica.env ?? []), ...(container.env ?? [])],
+    env: [...(replica.env ?? []), ...(container.env ?? []), markVariable],
     volumeMounts: [...(replica.volumeMounts ?? []), ...(container.volumeMounts ?? [])],
   };
   const annotations = { ...template.metadata?.annotations, [restoreAnnotation]: markOf(store, status)! };
@@ -86,6 +100,13 @@ export function restoresData(
 ): boolean | undefined {
   const mark = metadata?.annotations?.[restoreAnnotation];
   return mark === undefined ? undefined : mark === markOf(store, status);
+}
+
+/** Whether the pod would restore or recover data at its next start, although the store has its cluster. */
+export function needsEndOfRestore(status: ReplicatedStoreStatus = {}, { metadata }: V1Pod): boolean {
+  if (status.clusterId === undefined || recoveryOf(status) !== undefined) return false;
+  const mark = metadata?.annotations?.[restoreAnnotation];
+  return mark !== undefined && mark !== ended && metadata?.deletionTimestamp === undefined;
 }
 
 function markOf({ spec }: Store, { recovery }: ReplicatedStoreStatus): string | undefined {
