@@ -1541,6 +1541,24 @@ spec:
                   type: array
                   items:
                     type: string
+                diskConflict:
+                  description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when one of the claims is deleted.
+                  type: object
+                  properties:
+                    reason:
+                      type: string
+                      enum:
+                        - DiskCopied
+                        - LeaderOutdated
+                      description: The reason of `Degraded`.
+                    claims:
+                      type: array
+                      items:
+                        type: string
+                      description: UIDs of the claims.
+                  required:
+                    - reason
+                    - claims
                 restore:
                   type: object
                   properties:

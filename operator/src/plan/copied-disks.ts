@@ -1,8 +1,17 @@
+import type { DiskConflict } from "../api/v1alpha1/types.ts";
 import { describeSlot } from "./membership.ts";
 import type { Slot } from "./observation.ts";
 import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
-import { describeSlots } from "./slots.ts";
-import { isConfigured, isRefused, orderedSlots, reportedId, type View } from "./view.ts";
+import { describeSlots, listSlots } from "./slots.ts";
+import {
+  clusterIdsOf,
+  isConfigured,
+  isRefused,
+  orderedSlots,
+  reportedId,
+  slotsInConflict,
+  type View,
+} from "./view.ts";
 
 /**
  * Reports members whose disk is in several slots, as after a volume was cloned. The planners assume one slot for each
@@ -29,20 +38,68 @@ export function explainCopiedDisks(view: View): readonly Finding[] {
  * a change of members between the reads can't make the leader seem outdated.
  */
 export function explainOutdatedLeader(view: View): readonly Finding[] {
+  const newer = newerThanLeader(view);
+  if (newer.length === 0) return [];
+  const leader = describeSlot(view.slotOf(view.configuration?.leader ?? ""));
+  const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
+  const text =
+    "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
+  return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
+}
+
+function newerThanLeader(view: View): readonly Slot[] {
   const { configuration } = view;
   if (configuration === undefined) return [];
-  const newer = orderedSlots(view).filter(
+  return orderedSlots(view).filter(
     ({ report }) =>
       report.kind === "member" &&
       !isConfigured(view, report.memberId) &&
       (report.configurationIndex ?? 0n) > configuration.index,
   );
-  if (newer.length === 0) return [];
-  const leader = describeSlot(view.slotOf(configuration.leader ?? ""));
-  const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
-  const text =
-    "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
-  return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
+}
+
+/**
+ * The next value of `status.diskConflict`. A conflict shows only while its replicas answer. Without this record, the
+ * restart of one pod would let the plan go on with the other disks.
+ */
+export function diskConflictOf(view: View): DiskConflict | undefined {
+  const { status } = view.input;
+  if (status.recovery?.startedTime !== undefined) return undefined;
+  if (unreadInConflict(view).length > 0) return status.diskConflict;
+  if (clusterIdsOf(view.input).length > 1) return undefined;
+  // Blank copies have no writes, and the majority has those of a copy that it refuses.
+  const copies = [...copiesByMember(orderedSlots(view)).values()]
+    .filter((slots) => !hasOneAcceptedCopy(slots))
+    .flat()
+    .filter(({ report }) => report.kind === "member");
+  if (copies.length > 0) return { reason: "DiskCopied", claims: claimsOf(copies) };
+  const newer = newerThanLeader(view);
+  const leader = view.slotHolding(view.configuration?.leader ?? "");
+  if (newer.length === 0 || leader === undefined) return undefined;
+  return { reason: "LeaderOutdated", claims: claimsOf([leader, ...newer]) };
+}
+
+/** Reports a recorded conflict that can't be checked now. */
+export function explainUnreadConflict(view: View): readonly Finding[] {
+  const unread = unreadInConflict(view);
+  if (unread.length === 0) return [];
+  const disks = listSlots(slotsInConflict(view).map(({ index }) => index));
+  const message = `each of the disks in ${disks} may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from ${slotsOf(view, unread)}`;
+  return [trouble(view.input.status.diskConflict!.reason, message)];
+}
+
+function unreadInConflict(view: View): readonly Slot[] {
+  return slotsInConflict(view).filter(
+    ({ report }) =>
+      report.kind === "silent" ||
+      report.kind === "damaged" ||
+      (report.kind === "member" && report.lacksStatus === true),
+  );
+}
+
+/** A UID can occur twice, because the copy of a local directory has the UID of its original. */
+function claimsOf(slots: readonly Slot[]): readonly string[] {
+  return slots.flatMap(({ claim }) => claim?.uid ?? []);
 }
 
 /** Reports members that have a second process outside of the store. The operator learns of it from the refused replica. */

@@ -1,7 +1,12 @@
 import { planBootstrap } from "./bootstrap.ts";
 import { mayMissEvictions, planBudget } from "./budget.ts";
 import { findCertificateProblems } from "./certificate-problems.ts";
-import { explainCopiedDisks, explainOutdatedLeader, findOtherProcesses } from "./copied-disks.ts";
+import {
+  explainCopiedDisks,
+  explainOutdatedLeader,
+  explainUnreadConflict,
+  findOtherProcesses,
+} from "./copied-disks.ts";
 import { planDeletion } from "./deletion.ts";
 import { findDiskShortages, findFullStore } from "./full-store.ts";
 import { latchAndAct, resolveLatch } from "./latch.ts";
@@ -119,10 +124,12 @@ function planAll(view: View): Outcome {
     const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
     return { findings: [...conflicts, ...paused] };
   }
-  if (input.spec.paused) return planPaused(view);
+  const unread = explainUnreadConflict(view);
+  if (input.spec.paused) return mergeOutcomes([planPaused(view), { findings: unread }]);
   const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);
   if (recovery?.startedTime !== undefined)
     return mergeOutcomes([always, planStartedRecovery(view, recovery)]);
+  if (unread.length > 0) return mergeOutcomes([always, planKnownProcesses(view), { findings: unread }]);
   if (input.status.clusterId === undefined) return mergeOutcomes([always, planBootstrap(view)]);
   if (!view.settled) return mergeOutcomes([always, planUnsettled(view)]);
   if (view.configuration?.isLeaderSilent === true) return mergeOutcomes([always, planWithSilentLeader(view)]);

@@ -11,6 +11,7 @@ import {
   orderedSlots,
   recordedVoters,
   removalOf,
+  slotsInConflict,
   type View,
 } from "./view.ts";
 
@@ -62,6 +63,7 @@ export function planKnownProcesses(view: View): Outcome {
     ...(status.members ?? []).flatMap(({ slot }) => slot ?? []),
     ...slotsWithDisks(view).filter((index) => index < settled),
     ...memberSlots(view),
+    ...slotsInConflict(view).map(({ index }) => index),
   ];
   // Until a leader has reported the members, any disk may be needed to elect one.
   const isUnreported = view.configuration === undefined && recordedVoters(view).length === 0;

@@ -163,6 +163,15 @@ export function isClaimForeign({ input }: View, { claim, report }: Slot): boolea
   return isUnread && input.status.foreignClaims?.includes(claim.uid) === true;
 }
 
+/** The slots of the recorded conflict. Empty as soon as a person has deleted one of its claims. */
+export function slotsInConflict(view: View): readonly Slot[] {
+  const { claims = [] } = view.input.status.diskConflict ?? {};
+  const slots = orderedSlots(view).filter(
+    ({ claim }) => claim?.deleting === false && claims.includes(claim.uid),
+  );
+  return slots.length < claims.length ? [] : slots;
+}
+
 /** Whether the volume ends with the process, because its claim was deleted. */
 export function isDiskGoing({ claim }: Slot): boolean {
   return claim === undefined || claim.deleting;

@@ -48,6 +48,32 @@ it.each([
   expect(foreignClaimsAfter({ status: { foreignClaims: ["claim-0"] }, slots: [slot] })).toEqual(expected);
 });
 
+const copies = { reason: "DiskCopied", claims: ["claim-0", "claim-1"] } as const;
+const alone = { voters: "a", index: 1 };
+
+it.each<[string, Scenario, object | undefined]>([
+  ["copies that both serve", { slots: [{ says: "member a" }, { says: "member a" }] }, copies],
+  ["no copy that the members refuse", { slots: [{ says: "member a" }, { says: "refused a" }] }, undefined],
+  [
+    "an outdated leader and the newer members",
+    { configuration: alone, slots: [{ says: "member a" }, { says: "leaderless b", configured: 7 }] },
+    { ...copies, reason: "LeaderOutdated" },
+  ],
+  [
+    "the same claims while one is silent",
+    { status: { diskConflict: copies }, slots: [{ says: "member a" }, {}] },
+    copies,
+  ],
+  [
+    "nothing after a local copy was moved away",
+    { status: { diskConflict: { ...copies, claims: ["same", "same"] } }, slots: [{ claim: "same" }, {}] },
+    undefined,
+  ],
+])("status.diskConflict records %s", (_, scenario, expected) => {
+  const input = inputFromScenario({ spec: { replicas: 2 }, ...scenario });
+  expect(statusFrom(input, plan(input), input.status).diskConflict).toEqual(expected);
+});
+
 it("does not name a notice as the reason why a store is not bootstrapped", () => {
   const scenario = inputFromScenario({ spec: { replicas: 1 }, slots: [{ says: "blank a" }] });
   const findings = [{ level: "notice", reason: "OtherStorageClass", message: "another class" }] as const;

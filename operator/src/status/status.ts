@@ -1,5 +1,6 @@
 import { millisecondsFromTimestamp, timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { Condition, ReplicatedStoreStatus, Timestamp } from "../api/v1alpha1/types.ts";
+import { diskConflictOf } from "../plan/copied-disks.ts";
 import type { PlanInput } from "../plan/observation.ts";
 import type { Plan } from "../plan/plan.ts";
 import { proposeRecovery } from "../plan/recovery.ts";
@@ -31,10 +32,12 @@ export function statusFrom(
     leader: _leader,
     rollingSince: _since,
     foreignClaims: _claims,
+    diskConflict: _conflict,
     recovery: started,
     ...kept
   } = current;
   const foreignClaims = foreignClaimsOf(view);
+  const diskConflict = diskConflictOf(view);
   const recovery = started?.startedTime === undefined ? proposeRecovery(view) : started;
   const rollingSince = rollingSinceOf(view, plan, current);
   const next: ReplicatedStoreStatus = {
@@ -50,6 +53,7 @@ export function statusFrom(
     ...(rollingSince === undefined ? {} : { rollingSince }),
     ...(recovery === undefined ? {} : { recovery }),
     ...(foreignClaims.length === 0 ? {} : { foreignClaims }),
+    ...(diskConflict === undefined ? {} : { diskConflict }),
     conditions,
   };
   return { ...next, lastObservedTime: observedTime(input, current, next) };

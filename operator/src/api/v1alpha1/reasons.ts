@@ -385,13 +385,13 @@ const degraded = {
   },
   DiskCopied: {
     meaning:
-      "Two replicas run as the same member, because a volume was cloned or restored beside its original. If both are in this store, the operator touches nothing. A new member needs an empty volume.",
+      "Two replicas run as the same member, because a volume was cloned or restored beside its original. If both are in this store, the operator touches nothing. Unless the other members refuse one of them, this lasts while a copy does not answer (`status.diskConflict`). A new member needs an empty volume.",
     action:
       "If the message names a replica that the other members refuse, delete its claim and its pod. Do so even if it has the original volume, because it may lack acknowledged writes. If the second process runs outside of the store, first check that the other members are a healthy majority, and stop that process. If the message names no refused replica, each copy may have writes that the others lack: stop the clients, save the keys of each pod with `rstore export --serializable`, and [check the files](../guide/running.md#check-an-export). Then delete claim and pod of all copies but one.",
   },
   LeaderOutdated: {
     meaning:
-      "A volume was restored to a time before other members joined, and its replica leads without them. It serves old keys, and the other members don't get its writes. The operator touches nothing. If the newer members elect a leader, the operator may go on with them and replace the old copy, without the writes to that copy.",
+      "A volume was restored to a time before other members joined, and its replica leads without them. It serves old keys, and the other members don't get its writes. The operator touches nothing, also when one of these replicas stops answering (`status.diskConflict`). If the newer members elect a leader, the operator may go on with them and replace the old copy, without the writes to that copy.",
     action:
       "Stop the clients. To keep what they have written to the old copy, run `rstore export --serializable` in the leader's pod, and [check the file](../guide/running.md#check-an-export). Then delete claim and pod of each member that has an old copy. Until the newer members have a leader, the status may say `MajorityLost`: make their pods run, and keep their claims. If they are no majority, [recover the store](../guide/backup.md#go-on-on-kubernetes) from one of their disks. To go back to the old state instead, delete claims and pods of the newer members.",
   },

@@ -84,6 +84,15 @@ export const statusSchema = z
       .describe(
         "UIDs of claims that had data of another cluster when their replica last answered. The operator deletes them only in a recovery that a person has confirmed.",
       ),
+    diskConflict: z
+      .object({
+        reason: z.enum(["DiskCopied", "LeaderOutdated"]).describe("The reason of `Degraded`."),
+        claims: z.array(z.string()).describe("UIDs of the claims."),
+      })
+      .optional()
+      .describe(
+        "Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when one of the claims is deleted.",
+      ),
     restore: restoreStatusSchema.optional(),
     backup: backupStatusSchema.optional(),
     recovery: recoveryStatusSchema.optional(),

@@ -25,6 +25,7 @@ export type ReplicatedStoreStatus = Immutable<z.output<typeof statusSchema>>;
 type StatusField<K extends keyof ReplicatedStoreStatus> = NonNullable<ReplicatedStoreStatus[K]>;
 
 export type BootstrapStatus = StatusField<"bootstrap">;
+export type DiskConflict = StatusField<"diskConflict">;
 export type RestoreStatus = StatusField<"restore">;
 export type RecoveryStatus = StatusField<"recovery">;
 export type ResolvedImage = StatusField<"image">;

@@ -117,3 +117,43 @@ conditions:
   Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again"
+---
+title: "a copy that has served clients is not deleted when its replica stops"
+given:
+  spec: { replicas: 1, whenScaled: Delete }
+  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
+  configuration: { voters: a }
+steps:
+  - "startSlot 1 # the slot had a member"
+conditions:
+  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slot 1"
+---
+title: "the old copy gets no learner while a newer member restarts: its configuration would then seem the newer one"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, claims: [ claim-0, claim-1 ] } }
+  slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: blank c2 } ]
+  configuration: { voters: a, index: 1 }
+steps: []
+conditions:
+  Degraded: "True LeaderOutdated: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slot 1 (Starting)"
+---
+title: "the copies in a paused store are reported, and not started"
+given:
+  spec: { replicas: 1, paused: true }
+  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  slots: [ { says: silent 5, kept: false, replica: none }, { says: silent 5, kept: false, replica: none } ]
+steps: []
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "False Paused: spec.paused is set: only the disruption budget is updated"
+  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slots 0, 1"
+---
+title: "a recorded conflict ends when a person deletes one of its claims"
+given:
+  spec: { replicas: 1 }
+  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  slots: [ { says: member a }, { says: silent 5, kept: false, replica: none, claim: deleting } ]
+  configuration: { voters: a }
+steps: []
