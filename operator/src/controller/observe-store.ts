@@ -9,7 +9,12 @@ import { findRenewal } from "../platform/kubernetes/grow-volume.ts";
 import { LiveObject } from "../platform/kubernetes/live-object.ts";
 import { nextMemberTls } from "../platform/kubernetes/member-tls.ts";
 import { memberIn } from "../platform/kubernetes/names.ts";
-import { observe, replicaAddress } from "../platform/kubernetes/observe.ts";
+import {
+  type InputParts,
+  type Observation,
+  observe,
+  replicaAddress,
+} from "../platform/kubernetes/observe.ts";
 import { buildPodTemplate } from "../platform/kubernetes/pod-template.ts";
 import { presentImage, presentTemplate } from "../platform/kubernetes/present-template.ts";
 import type { StoreObjects } from "../platform/kubernetes/read-store-objects.ts";
@@ -71,20 +76,20 @@ async function observeOnce(
   parts: ReconcilerParts,
   memory: StoreMemory,
   of: Store,
-  { objects, plannedMs, isResting }: Reading,
+  reading: Reading,
 ): Promise<Observed> {
-  const { resource } = objects;
+  const { objects, plannedMs, isResting } = reading;
   const { client, images, operator, log, addressOf = replicaAddress } = parts;
-  const { outages, readEvents, removed, handovers, applied } = memory;
-  const status = new StatusWriter(client, resource, (field) => {
+  const { removed, handovers, applied } = memory;
+  const status = new StatusWriter(client, objects.resource, (field) => {
     memory.droppedField = field;
   });
   const image = resolvedImage(of.spec, status.current, images, presentImage(objects));
   const assertMayAct = (): void => assertPlanIsValid(parts, plannedMs);
-  const event = eventsAbout(resource, parts);
+  const event = eventsAbout(objects.resource, parts);
   const acting = { client, nowMs: plannedMs, assertMayAct };
   const lostFields = findLostFields(of, objects);
-  const { store, findings } = await secureStore(
+  const { store, findings: tlsFindings } = await secureStore(
     { ...acting, store: lostFields === undefined ? of : { ...of, spec: { ...of.spec, paused: true } } },
     { objects, isResting, addressOf, image: image.resolved, event },
     memory,
@@ -109,37 +114,19 @@ async function observeOnce(
     statefulSet: new LiveObject(objects.statefulSet),
   };
   const drift = findDrift(known);
-  const found = [...findings, ...backup.findings, ...findRenewal(known)];
-  const {
-    version: running,
-    securePods,
-    readPlaces,
-    ...observation
-  } = await observe({
-    client,
+  const findings = [
+    ...findOldDefinition(lostFields, memory.droppedField),
+    ...tlsFindings,
+    ...backup.findings,
+    ...findRenewal(known),
+  ];
+  const observation = await observeReplicas(parts, memory, reading, {
     store,
-    objects,
     wantedHash: hash,
     drift: drift.map(({ object }) => object),
-    outages,
-    readEvents,
-    readPlaces: memory.readPlaces,
-    isResting,
-    othersBudgets: parts.watches?.othersBudgets(store.namespace) ?? [],
-    removed,
-    handovers,
-    isChangeRefused: memory.isChangeRefused,
-    nowMs: plannedMs,
-    drawnClusterId: drawClusterId(),
     addressOf,
-    administrator: memory.certificates?.administrator,
-    findings: [...findOldDefinition(lostFields, memory.droppedField), ...found],
-    strangerMet: (slot, { name, peerUrl }) => {
-      log.record("replica.stranger", { store: nameOf(store), slot, name, peerUrl });
-    },
+    findings,
   });
-  memory.securePods = securePods;
-  memory.readPlaces = readPlaces;
   const input = await grantAccess(
     { ...acting, store, observation, log, pods: objects.pods.values() },
     memory,
@@ -153,7 +140,6 @@ async function observeOnce(
     drift,
     status,
     image,
-    version: running,
     lostFields,
     removed,
     handovers,
@@ -161,8 +147,40 @@ async function observeOnce(
     membersAt: (slot) => membersAt(viewFromInput(input), slot),
     assertMayAct,
     event,
-    removeFinalizer: () => removeFinalizer(client, store, resource),
+    removeFinalizer: () => removeFinalizer(client, store, objects.resource),
   };
+}
+
+/** Asks the replicas, with what earlier reconciles have learned of them, and updates that memory. */
+async function observeReplicas(
+  { client, log, watches }: ReconcilerParts,
+  memory: StoreMemory,
+  { objects, plannedMs, isResting }: Reading,
+  prepared: Pick<InputParts, "store" | "wantedHash" | "drift" | "addressOf" | "findings">,
+): Promise<Omit<Observation, "securePods" | "readPlaces">> {
+  const { store } = prepared;
+  const { securePods, readPlaces, ...observation } = await observe({
+    ...prepared,
+    client,
+    objects,
+    isResting,
+    outages: memory.outages,
+    readEvents: memory.readEvents,
+    readPlaces: memory.readPlaces,
+    removed: memory.removed,
+    handovers: memory.handovers,
+    isChangeRefused: memory.isChangeRefused,
+    administrator: memory.certificates?.administrator,
+    othersBudgets: watches?.othersBudgets(store.namespace) ?? [],
+    nowMs: plannedMs,
+    drawnClusterId: drawClusterId(),
+    strangerMet: (slot, { name, peerUrl }) => {
+      log.record("replica.stranger", { store: nameOf(store), slot, name, peerUrl });
+    },
+  });
+  memory.securePods = securePods;
+  memory.readPlaces = readPlaces;
+  return observation;
 }
 
 function eventsAbout(resource: ReplicatedStore, { events }: ReconcilerParts): ActContext["event"] {
