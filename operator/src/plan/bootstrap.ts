@@ -1,11 +1,11 @@
 import type { BootstrapStatus } from "../api/v1alpha1/types.ts";
 import { explainRejected, explainStuck, explainUnreachableNodes } from "./explain-stuck.ts";
 import { isLeaderless, LEADERLESS_GRACE_SECONDS, planLeaderlessRestart } from "./leaderless-restart.ts";
-import { type Finding, type Outcome, progress, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { beginRestore, planRestore } from "./restore.ts";
 import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { counted, isClaimForeign, membersAt, orderedSlots, type View } from "./view.ts";
+import { adviceFor, counted, isClaimForeign, membersAt, orderedSlots, type View } from "./view.ts";
 
 /**
  * For a store without a recorded cluster id: bootstraps a cluster once, or adopts the cluster that the disks belong
@@ -140,10 +140,8 @@ function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: r
     return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`), ...troubles] };
   }
   const problem = `no slot has the disk of ${first}. A second cluster is never bootstrapped: `;
-  const lost = troubleWithAdvice("BootstrapMemberLost", problem, {
-    code: "first-member-lost",
-    text: "restore the volume, or delete the resource and its claims to start again",
-  });
+  const text = "restore the volume, or delete the resource and its claims to start again";
+  const lost = trouble("BootstrapMemberLost", problem + adviceFor(view, "first-member-lost", text));
   return { steps, findings: [explainDamage(view) ?? lost] };
 }
 
@@ -217,15 +215,15 @@ function explainNoLeader(view: View): readonly Finding[] {
       ? ""
       : "save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then ";
   const text = `restore the original volumes, or ${save}delete the resource and its claims`;
-  const advice = { code: "no-leader", text } as const;
+  const advice = adviceFor(view, "no-leader", text);
   if (members.length === 0) {
     const problem = "all disks were checked, and none belongs to a member of the cluster: ";
-    return [troubleWithAdvice("NoQuorum", problem, advice)];
+    return [trouble("NoQuorum", problem + advice)];
   }
   const problem = `all disks were checked, and the members in ${describeSlots(view, members)} can't elect a leader`;
   if (others.length === 0) return [trouble("NoQuorum", problem)];
   const lost = `the disks in ${describeSlots(view, others)} belong to no member`;
-  return [troubleWithAdvice("NoQuorum", `${problem}; ${lost}: if the majority was there, `, advice)];
+  return [trouble("NoQuorum", `${problem}; ${lost}: if the majority was there, ${advice}`)];
 }
 
 /** A damaged disk does not report its member, and may have the only data. */
@@ -234,10 +232,9 @@ function explainDamage(view: View): Finding | undefined {
     .filter(({ report }) => report.kind === "damaged")
     .map(({ index }) => index);
   if (damaged.length === 0) return undefined;
-  return troubleWithAdvice(
+  const keep = adviceFor(view, "keep-damaged-disks", "Keep the claims");
+  return trouble(
     "NoQuorum",
-    `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. `,
-    { code: "keep-damaged-disks", text: "Keep the claims" },
-    " until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)",
+    `no member can start, because the data is damaged in ${describeSlots(view, damaged)}. ${keep} until you have restored a backup (docs/guide/backup.md) or salvaged the keys (docs/guide/salvage.md)`,
   );
 }

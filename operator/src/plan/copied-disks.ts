@@ -1,9 +1,10 @@
 import type { DiskConflict } from "../api/v1alpha1/types.ts";
 import { describeSlot } from "./membership.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, trouble } from "./outcome.ts";
 import { describeSlots, listSlots } from "./slots.ts";
 import {
+  adviceFor,
   clusterIdsOf,
   isConfigured,
   isRefused,
@@ -28,7 +29,7 @@ export function explainCopiedDisks(view: View): readonly Finding[] {
       ? `Nothing is changed until you delete claim and pod of ${slotsOf(view, slots.filter(isRefused))}, which the other members refuse`
       : "Nothing is changed until only one of these claims is left";
     const problem = `the disks in ${slotsOf(view, slots)} are copies of one disk, that of member ${id}. ${danger}`;
-    return troubleWithAdvice("DiskCopied", problem, { code: "choose-copy", text });
+    return trouble("DiskCopied", problem + adviceFor(view, "choose-copy", text));
   });
 }
 
@@ -44,7 +45,7 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
   const text =
     "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
-  return [troubleWithAdvice("LeaderOutdated", problem, { code: "choose-old-or-new", text })];
+  return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
 }
 
 function newerThanLeader(view: View): readonly Slot[] {

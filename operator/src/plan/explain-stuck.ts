@@ -1,7 +1,7 @@
 import type { Slot } from "./observation.ts";
-import { type Finding, progress, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, progress, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import { isNodeThere, type View } from "./view.ts";
+import { adviceFor, isNodeThere, type View } from "./view.ts";
 
 /** A stuck process is reported and not replaced, because the recovery of a large disk may take longer than this. */
 const STUCK_AFTER_SECONDS = 600;
@@ -66,7 +66,8 @@ export function explainStart({ input }: View, slot: Slot): Finding {
  * Reports a process that has been starting or ending for too long, because its volume can't be mounted for instance;
  * undefined: there is none, or its node is the cause.
  */
-export function explainStuck({ input }: View, slot: Slot, name?: string): Finding | undefined {
+export function explainStuck(view: View, slot: Slot, name?: string): Finding | undefined {
+  const { input } = view;
   const { report, index, replica, warning } = slot;
   if (report.kind !== "silent" || input.now - report.since < STUCK_AFTER_SECONDS * 1_000) return undefined;
   if (!isNodeThere(slot)) return undefined;
@@ -74,7 +75,7 @@ export function explainStuck({ input }: View, slot: Slot, name?: string): Findin
   const look = `see \`kubectl describe${namespace} pod${name === undefined ? "" : ` ${name}`}\``;
   const problem = `the process of slot ${index} has not`;
   const inspect = (verb: string, text: string): Finding =>
-    troubleWithAdvice("PodStuck", `${problem} ${verb} for ten minutes: `, { code: "inspect-process", text });
+    trouble("PodStuck", `${problem} ${verb} for ten minutes: ${adviceFor(view, "inspect-process", text)}`);
   if (replica === undefined) return inspect("been created", "see the events of the StatefulSet");
   if (replica.deleting) return inspect("ended", look);
   if (replica.waiting !== "Starting") return undefined;

@@ -1,7 +1,7 @@
 import type { Report, Slot } from "./observation.ts";
-import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import { orderedSlots, reportedId, type View } from "./view.ts";
+import { adviceFor, orderedSlots, reportedId, type View } from "./view.ts";
 
 const wayOut = "delete keys and compact the history (spec.compaction, `rstore compact REVISION`)";
 
@@ -33,7 +33,7 @@ export function findFullStore(view: View): readonly Finding[] {
     const what = isRefused
       ? `puts are refused because the disk is almost full: ${slotsOf(view, disk)}`
       : `the disk is almost full: ${slotsOf(view, disk)}. Puts are served as long as another member leads`;
-    findings.push(diskFull(`${what}; ${wayOut}, `));
+    findings.push(diskFull(view, `${what}; ${wayOut}, `));
   }
   if (quota.length > 0) {
     const message = `puts are refused because the store has reached its quota: ${slotsOf(view, quota)}; raise spec.limits.storeQuota, or spec.storage.size if the quota is the default (a part of it); or ${wayOut}`;
@@ -47,13 +47,13 @@ export function findDiskShortages(view: View): readonly Finding[] {
   return shortages.flatMap(([applies, problem]) => {
     const slots = orderedSlots(view).filter(({ report }) => report.kind === "member" && applies(report));
     if (slots.length === 0) return [];
-    return [diskFull(`${problem}: ${slotsOf(view, slots)}; `)];
+    return [diskFull(view, `${problem}: ${slotsOf(view, slots)}; `)];
   });
 }
 
-function diskFull(before: string): Finding {
-  const advice = { code: "enlarge-disk", text: "raise spec.storage.size" } as const;
-  return troubleWithAdvice("DiskFull", `${before}remove other files from the disk, or `, advice);
+function diskFull(view: View, before: string): Finding {
+  const advice = adviceFor(view, "enlarge-disk", "raise spec.storage.size");
+  return trouble("DiskFull", `${before}remove other files from the disk, or ${advice}`);
 }
 
 function fullness({ report }: Slot): "quota" | "disk" | undefined {

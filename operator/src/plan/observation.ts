@@ -5,7 +5,7 @@ import type {
   ReplacementMode,
   ReplicatedStoreStatus,
 } from "../api/v1alpha1/types.ts";
-import type { Finding } from "./outcome.ts";
+import type { AdviceCode, Finding } from "./outcome.ts";
 
 /** Fields of the spec that the plan needs, with defaults. */
 export interface PlanSpec {
@@ -55,6 +55,8 @@ export interface PlanInput {
   readonly drawnClusterId: string;
   /** Problems that only the platform can see. */
   readonly findings?: readonly Finding[];
+  /** The steps for a person on this platform. Absent: findings advise the steps for Kubernetes. */
+  readonly advice?: Readonly<Record<AdviceCode, string>>;
 }
 
 /** An object of others that has a name which the store needs. It is never touched. */

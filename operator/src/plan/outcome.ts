@@ -11,20 +11,13 @@ export interface Finding {
   readonly level: "progress" | "trouble" | "notice" | "hint";
   readonly reason: Reason;
   readonly message: string;
-  /** The part of `message` that applies only to Kubernetes. */
-  readonly advice?: Advice;
   /** The operator reconciles again soon, because no event reports the end of this state. Only for `PlanInput.findings`. */
   readonly isBrief?: boolean;
   /** A replica that restarts now may fail to start, so rolling changes wait. Read only from `PlanInput.findings`. */
   readonly endangersRestart?: boolean;
 }
 
-/** Steps on claims, pods or resources. Another platform replaces `text` with its own steps for `code`. */
-export interface Advice {
-  readonly code: AdviceCode;
-  readonly text: string;
-}
-
+/** Names a part of a message that advises steps on claims, pods or resources. */
 export type AdviceCode =
   | "majority-lost"
   | "no-leader"
@@ -44,11 +37,6 @@ export function progress(reason: Reason, message: string): Finding {
 
 export function trouble(reason: Reason, message: string): Finding {
   return { level: "trouble", reason, message };
-}
-
-/** Creates a finding of the level `trouble`. Its message joins `before`, the text of the advice and `after`. */
-export function troubleWithAdvice(reason: Reason, before: string, advice: Advice, after = ""): Finding {
-  return { ...trouble(reason, before + advice.text + after), advice };
 }
 
 /** One disruptive step, with the latch that has to be written before it. */

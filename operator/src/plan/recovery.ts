@@ -3,13 +3,14 @@ import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, RecoveryStatus } from "../api/v1alpha1/types.ts";
 import { votersToAsk } from "./leaderless-restart.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, type Outcome, progress, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { majority } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { isDue, maybeSetTemplate } from "./rolling-change.ts";
 import { describeSlots, slotsWithDisks, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
+  adviceFor,
   clusterIdsOf,
   hasLostDirectory,
   hasLostStore,
@@ -151,7 +152,7 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
   if (view.input.spec.recover === undefined || awaited.length + disks.length === 0) {
     const text =
       "Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again";
-    return { findings: [troubleWithAdvice("MajorityLost", `${what}. `, { code: "majority-lost", text })] };
+    return { findings: [majorityLost(`${what}. ${adviceFor(view, "majority-lost", text)}`)] };
   }
   // The disk of such a member ends with its process, and may be the last copy of the data.
   const going = awaited.filter((slot) => slot.report.kind === "member" && isDataGoing(slot));

@@ -18,12 +18,13 @@ import {
 } from "./membership.ts";
 import { describeNoSuccessor } from "./missing-links.ts";
 import type { ConfiguredMember, Slot } from "./observation.ts";
-import { type Finding, mergeOutcomes, type Outcome, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, mergeOutcomes, type Outcome, trouble } from "./outcome.ts";
 import { canLose, hasMajorityOfSize } from "./quorum-guard.ts";
 import { START_GRACE_SECONDS } from "./rolling-change.ts";
 import { describeWaiting } from "./slots.ts";
 import type { Step } from "./step.ts";
 import {
+  adviceFor,
   hasLastingCopy,
   isClaimForeign,
   isDiskGoing,
@@ -126,7 +127,7 @@ function restartOnNothing(view: View, slot: Slot, voter: ConfiguredMember): Outc
   const warning = `${problem}, and its data is lost when its pod ends`;
   const text = "its data is lost when its pod ends. Don't delete this pod";
   const keepRunning = (after: string): Outcome => ({
-    findings: [troubleWithAdvice("QuorumAtRisk", `${problem}, and `, { code: "keep-process", text }, after)],
+    findings: [trouble("QuorumAtRisk", `${problem}, and ${adviceFor(view, "keep-process", text)}${after}`)],
   });
   if (!canSpare(view, voter.id)) return keepRunning(`: ${explainNoSpare(view)}`);
   const isLeader = view.configuration?.leader === voter.id;

@@ -1,8 +1,8 @@
 import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import type { Slot } from "./observation.ts";
-import { type Finding, trouble, troubleWithAdvice } from "./outcome.ts";
+import { type Finding, trouble } from "./outcome.ts";
 import { describeSlots } from "./slots.ts";
-import { clusterIdsOf, isClaimForeign, orderedSlots, type View } from "./view.ts";
+import { adviceFor, clusterIdsOf, isClaimForeign, orderedSlots, type View } from "./view.ts";
 
 /**
  * Reports which slots have the disks of which cluster, because a person has to choose the claims to delete. A cluster with a
@@ -21,18 +21,17 @@ export function explainTwoClusters(view: View, clusterIds: readonly string[]): F
 /** A status can be older than the disks, as after a restore of the control plane. The other cluster then has the only data. */
 function advise(view: View, clusterIds: readonly string[], problem: string): Finding {
   const choose = (text: string): Finding =>
-    troubleWithAdvice("TwoClusters", problem, { code: "choose-cluster", text });
+    trouble("TwoClusters", problem + adviceFor(view, "choose-cluster", text));
   const [only, ...more] = clusterIds.filter((id) => slotsOf(view, id).length > 0);
   if (more.length > 0) return choose("Nothing is changed until the claims of all but one are removed");
   const unread = orderedSlots(view)
     .filter(({ kept, report }) => kept && ["silent", "damaged"].includes(report.kind))
     .map(({ index }) => index);
   if (unread.length > 0) {
-    return troubleWithAdvice(
+    const keep = adviceFor(view, "keep-other-cluster", "keep its claims");
+    return trouble(
       "TwoClusters",
-      `${problem}Nothing is changed. Cluster ${only} may have the only data, so `,
-      { code: "keep-other-cluster", text: "keep its claims" },
-      ` until you know the cluster of ${describeSlots(view, unread)}`,
+      `${problem}Nothing is changed. Cluster ${only} may have the only data, so ${keep} until you know the cluster of ${describeSlots(view, unread)}`,
     );
   }
   return choose(

@@ -2,6 +2,7 @@ import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { millisecondsFromTimestamp } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId, MemberStatus } from "../api/v1alpha1/types.ts";
 import type { Configuration, ConfiguredMember, NodeState, PlanInput, Slot } from "./observation.ts";
+import type { AdviceCode } from "./outcome.ts";
 
 /** The observation, with members assigned to slots. */
 export interface View {
@@ -226,6 +227,11 @@ export function isNodeLost({ input }: View, node: NodeState): boolean {
 
 export function orderedSlots(view: View): readonly Slot[] {
   return [...view.input.slots].sort((a, b) => a.index - b.index);
+}
+
+/** The advice of the store's platform. */
+export function adviceFor({ input }: View, code: AdviceCode, onKubernetes: string): string {
+  return input.advice?.[code] ?? onKubernetes;
 }
 
 /** The number with its noun: 1 replica, 2 replicas. */

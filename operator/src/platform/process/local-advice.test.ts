@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { inputFromScenario, type Scenario } from "../../../testing/scenario.ts";
-import { troubleWithAdvice } from "../../plan/outcome.ts";
 import { plan } from "../../plan/plan.ts";
-import { withLocalAdvice } from "./local-advice.ts";
+import { localAdvice } from "./local-advice.ts";
 
 const wordsOfKubernetes = /claim|volume|resource|pod|kubectl|spec\.storage/;
 
@@ -10,14 +9,14 @@ const wordsOfKubernetes = /claim|volume|resource|pod|kubectl|spec\.storage/;
 function adviceFor(says: readonly string[], scenario: Scenario, forbidden = wordsOfKubernetes): string {
   const slots = says.map((text) => ({ says: text }));
   const input = inputFromScenario({ spec: { replicas: says.length }, slots, ...scenario });
-  const context = {
+  const advice = localAdvice({
     folder: "/s",
     slots: input.slots,
     leader: input.configuration?.leader,
     dataDir: (slot: number) => `/s/replica-${slot}`,
     clientUrl: (slot: number) => `http://r${slot}`,
-  };
-  const messages = plan(input).findings.map((finding) => withLocalAdvice(finding, context).message);
+  });
+  const messages = plan({ ...input, advice }).findings.map(({ message }) => message);
   expect(messages.join("\n")).not.toMatch(forbidden);
   return messages.join("\n");
 }
@@ -101,13 +100,6 @@ test("the advice for a directory that was deleted in use warns against stopping 
   expect(adviceFor([""], { slots, configuration: { voters: "a", leader: "a" } }, /pod/)).toContain(
     "its data is lost when its process ends. Don't stop the store: raise spec.replicas to 3",
   );
-});
-
-test("a folder whose name has a pattern of `replace` appears unchanged in the advice", () => {
-  const finding = troubleWithAdvice("TwoClusters", "", { code: "choose-cluster", text: "advice" });
-  const context = { folder: "/a$&b", slots: [], leader: undefined, dataDir: String, clientUrl: String };
-  const { message } = withLocalAdvice(finding, context);
-  expect(message).toContain("/a$&b/status.json");
 });
 
 test("the advice for copies of one directory names the copy that the members refuse", () => {

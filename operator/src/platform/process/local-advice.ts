@@ -2,7 +2,7 @@ import { shellWord } from "@rstore/proto/program/shell-word";
 import type { MemberId } from "../../api/v1alpha1/types.ts";
 import { copiesByMember, hasOneAcceptedCopy } from "../../plan/copied-disks.ts";
 import type { Slot } from "../../plan/observation.ts";
-import type { AdviceCode, Finding } from "../../plan/outcome.ts";
+import type { AdviceCode } from "../../plan/outcome.ts";
 import { hasLostStore, isRefused, reportedId } from "../../plan/view.ts";
 import { statusFilePath } from "./status-file.ts";
 import { localCommand } from "./store-folder.ts";
@@ -15,27 +15,22 @@ export interface AdviceContext {
   readonly clientUrl: (slot: number) => string;
 }
 
-const localAdvice: Record<AdviceCode, (context: AdviceContext) => string> = {
-  "majority-lost": (context) => afterLostMajority("Put", context),
-  "no-leader": (context) => afterLostMajority("put", context),
-  "first-member-lost": ({ folder }) => `put its directory back. ${startOver(folder)}`,
-  "keep-damaged-disks": () => "Keep the directories",
-  "choose-cluster": ({ folder }) =>
-    `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
-  "keep-other-cluster": () => "keep its directories",
-  "choose-copy": chooseCopy,
-  "choose-old-or-new": keepNewerMembers,
-  "keep-process": () => "its data is lost when its process ends. Don't stop the store",
-  "inspect-process": () => "see its log",
-  "enlarge-disk": () => "enlarge the disk",
-};
-
-/** The plan advises steps on claims, pods and resources. Replaces them with the steps for one machine. */
-export function withLocalAdvice({ advice, ...finding }: Finding, context: AdviceContext): Finding {
-  if (advice === undefined) return finding;
-  // A function, because `replace` interprets `$` in a string, and a path may contain one.
-  const message = finding.message.replace(advice.text, () => localAdvice[advice.code](context));
-  return { ...finding, message };
+/** The steps for one machine, which findings advise instead of steps on claims, pods and resources. */
+export function localAdvice(context: AdviceContext): Record<AdviceCode, string> {
+  const { folder } = context;
+  return {
+    "majority-lost": afterLostMajority("Put", context),
+    "no-leader": afterLostMajority("put", context),
+    "first-member-lost": `put its directory back. ${startOver(folder)}`,
+    "keep-damaged-disks": "Keep the directories",
+    "choose-cluster": `To keep one, stop the store, move away the directories of the others if there are any, ${adoptDirectories(folder)}`,
+    "keep-other-cluster": "keep its directories",
+    "choose-copy": chooseCopy(context),
+    "choose-old-or-new": keepNewerMembers(context),
+    "keep-process": "its data is lost when its process ends. Don't stop the store",
+    "inspect-process": "see its log",
+    "enlarge-disk": "enlarge the disk",
+  };
 }
 
 /** `verb` begins a sentence or continues one. */

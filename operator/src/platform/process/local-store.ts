@@ -14,7 +14,7 @@ import type { StatusChange } from "../status-change.ts";
 import { StepOutdatedError } from "../step-outdated-error.ts";
 import { type ActContext, act } from "./act.ts";
 import type { KeeperFile } from "./keeper-file.ts";
-import { withLocalAdvice } from "./local-advice.ts";
+import { localAdvice } from "./local-advice.ts";
 import { LocalCertificates } from "./local-certificates.ts";
 import { type Observation, observe } from "./observe.ts";
 import { ReplicaSet } from "./replica-set.ts";
@@ -179,15 +179,14 @@ export class LocalStore {
   }
 
   #plan(input: PlanInput): Plan {
-    const planned = plan(input);
-    const context = {
+    const advice = localAdvice({
       folder: this.#options.folder,
       slots: input.slots,
       leader: input.configuration?.leader,
       dataDir: (slot: number) => this.#replicas.address(slot).dataDir,
       clientUrl: (slot: number) => this.#replicas.address(slot).clientUrl,
-    };
-    return { ...planned, findings: planned.findings.map((finding) => withLocalAdvice(finding, context)) };
+    });
+    return plan({ ...input, advice });
   }
 
   /** Returns whether the file has just been written and has to be read again soon. */
