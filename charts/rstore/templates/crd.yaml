@@ -1537,7 +1537,7 @@ spec:
                     - clusterId
                     - memberId
                 foreignClaims:
-                  description: UIDs of claims that had data of another cluster when their replica last answered. The operator deletes them only in a recovery that a person has confirmed.
+                  description: UIDs of claims that had data of another cluster when their replica last answered. If an adoption finds several clusters, the claims of all are listed. The operator deletes them only in a recovery that a person has confirmed.
                   type: array
                   items:
                     type: string

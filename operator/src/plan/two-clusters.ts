@@ -70,6 +70,11 @@ export function foreignClaimsOf(view: View): readonly string[] {
 export function findForeignClaims(view: View): readonly Finding[] {
   const indices = view.input.slots.filter((slot) => isClaimForeign(view, slot)).map(({ index }) => index);
   if (indices.length === 0) return [];
-  const message = `a replica that no longer answers had data of another cluster: ${describeSlots(view, indices)}. Its claim may have the only copy, so the operator does not delete it`;
+  const slots = describeSlots(view, indices);
+  // Before an adoption the claims of all clusters are listed, also those of the wanted one.
+  const message =
+    ownClusterId(view.input.status) === undefined
+      ? `the disks belonged to different clusters, and a replica no longer answers: ${slots}. Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim`
+      : `a replica that no longer answers had data of another cluster: ${slots}. Its claim may have the only copy, so the operator does not delete it`;
   return [trouble("TwoClusters", message)];
 }

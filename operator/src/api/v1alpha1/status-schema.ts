@@ -82,7 +82,7 @@ export const statusSchema = z
       .array(z.string())
       .optional()
       .describe(
-        "UIDs of claims that had data of another cluster when their replica last answered. The operator deletes them only in a recovery that a person has confirmed.",
+        "UIDs of claims that had data of another cluster when their replica last answered. If an adoption finds several clusters, the claims of all are listed. The operator deletes them only in a recovery that a person has confirmed.",
       ),
     diskConflict: z
       .object({

@@ -543,3 +543,14 @@ conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True Adopting: adopt cluster c1 with 3 voters"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
+---
+title: "before an adoption, a silent claim is not called that of another cluster"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null, foreignClaims: [ claim-0 ] }
+  slots: [ { says: silent 5, replica: Starting } ]
+steps: []
+conditions:
+  Available: "False TwoClusters: the cluster is not bootstrapped yet: the disks belonged to different clusters, and a replica no longer answers: slot 0 (Starting). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 0 (Starting)"
+  Degraded: "True TwoClusters: the disks belonged to different clusters, and a replica no longer answers: slot 0 (Starting). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"
