@@ -1541,6 +1541,9 @@ spec:
                   type: array
                   items:
                     type: string
+                configurationIndex:
+                  description: Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.
+                  type: string
                 diskConflict:
                   description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when one of the claims is deleted.
                   type: object

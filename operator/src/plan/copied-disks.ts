@@ -9,6 +9,7 @@ import {
   isConfigured,
   isRefused,
   orderedSlots,
+  recordedVoters,
   reportedId,
   slotsInConflict,
   type View,
@@ -48,15 +49,24 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
 }
 
+/** The slots of members that have joined after the configuration of the leader, by their own report or by the status. */
 function newerThanLeader(view: View): readonly Slot[] {
   const { configuration } = view;
   if (configuration === undefined) return [];
-  return orderedSlots(view).filter(
-    ({ report }) =>
+  const hasGoneBack = configuration.index < BigInt(view.input.status.configurationIndex ?? 0);
+  const unknown = recordedVoters(view).filter(({ id }) => hasGoneBack && !isConfigured(view, id));
+  return orderedSlots(view).filter((slot) => {
+    const { index, claim, report } = slot;
+    if (isUnread(slot)) {
+      const hasData = claim?.deleting === false && claim.isUnbound !== true;
+      return hasData && unknown.some(({ id }) => view.slotOf(id) === index);
+    }
+    return (
       report.kind === "member" &&
       !isConfigured(view, report.memberId) &&
-      (report.configurationIndex ?? 0n) > configuration.index,
-  );
+      (report.configurationIndex ?? 0n) > configuration.index
+    );
+  });
 }
 
 /**
@@ -66,7 +76,7 @@ function newerThanLeader(view: View): readonly Slot[] {
 export function diskConflictOf(view: View): DiskConflict | undefined {
   const { status } = view.input;
   if (status.recovery?.startedTime !== undefined) return undefined;
-  if (unreadInConflict(view).length > 0) return status.diskConflict;
+  if (slotsInConflict(view).some(isUnread)) return status.diskConflict;
   if (clusterIdsOf(view.input).length > 1) return undefined;
   // Blank copies have no writes, and the majority has those of a copy that it refuses.
   const copies = [...copiesByMember(orderedSlots(view)).values()]
@@ -82,20 +92,16 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
 
 /** Reports a recorded conflict that can't be checked now. */
 export function explainUnreadConflict(view: View): readonly Finding[] {
-  const unread = unreadInConflict(view);
+  const unread = slotsInConflict(view).filter(isUnread);
   if (unread.length === 0) return [];
   const disks = listSlots(slotsInConflict(view).map(({ index }) => index));
   const message = `each of the disks in ${disks} may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from ${slotsOf(view, unread)}`;
   return [trouble(view.input.status.diskConflict!.reason, message)];
 }
 
-function unreadInConflict(view: View): readonly Slot[] {
-  return slotsInConflict(view).filter(
-    ({ report }) =>
-      report.kind === "silent" ||
-      report.kind === "damaged" ||
-      (report.kind === "member" && report.lacksStatus === true),
-  );
+function isUnread({ report }: Slot): boolean {
+  if (report.kind === "member") return report.lacksStatus === true;
+  return report.kind === "silent" || report.kind === "damaged";
 }
 
 /** A UID can occur twice, because the copy of a local directory has the UID of its original. */

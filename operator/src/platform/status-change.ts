@@ -22,8 +22,13 @@ export function statusChange(step: StatusStep): StatusChange {
       return { recovery: step.recovery };
     case "endRecovery": {
       const { first } = step;
-      // These were steps of the lost cluster.
-      const over = { recovery: undefined, change: undefined, scaleOut: undefined };
+      // These belong to the lost cluster.
+      const over = {
+        recovery: undefined,
+        change: undefined,
+        scaleOut: undefined,
+        configurationIndex: undefined,
+      };
       return { clusterId: first.clusterId, bootstrap: first, ...over };
     }
     case "recordScaleOut":

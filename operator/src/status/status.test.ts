@@ -48,6 +48,16 @@ it.each([
   expect(foreignClaimsAfter({ status: { foreignClaims: ["claim-0"] }, slots: [slot] })).toEqual(expected);
 });
 
+it("records the index of the store's own committed configuration only", () => {
+  const indexAfter = (scenario: Scenario) => {
+    const input = inputFromScenario({ status: { configurationIndex: "7" }, ...scenario });
+    return statusFrom(input, plan(input), input.status).configurationIndex;
+  };
+  expect(indexAfter({ configuration: { voters: "a", index: 9 } })).toBe("9");
+  expect(indexAfter({ configuration: { voters: "a", index: 9, committed: false } })).toBe("7");
+  expect(indexAfter({ configuration: { voters: "a", index: 9 }, slots: [{ says: "foreign a" }] })).toBe("7");
+});
+
 const copies = { reason: "DiskCopied", claims: ["claim-0", "claim-1"] } as const;
 const alone = { voters: "a", index: 1 };
 

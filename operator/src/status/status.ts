@@ -37,6 +37,7 @@ export function statusFrom(
     ...kept
   } = current;
   const foreignClaims = foreignClaimsOf(view);
+  const configurationIndex = configurationIndexOf(view);
   const diskConflict = diskConflictOf(view);
   const recovery = started?.startedTime === undefined ? proposeRecovery(view) : started;
   const rollingSince = rollingSinceOf(view, plan, current);
@@ -49,6 +50,7 @@ export function statusFrom(
     summary: summaryOf(conditions),
     ...(leader === undefined ? {} : { leader }),
     members: memberStatuses(view),
+    ...(configurationIndex === undefined ? {} : { configurationIndex }),
     ...(settledReplicas === undefined ? {} : { settledReplicas }),
     ...(rollingSince === undefined ? {} : { rollingSince }),
     ...(recovery === undefined ? {} : { recovery }),
@@ -75,6 +77,16 @@ function rollingSinceOf(
     voters.length > 0 &&
     voters.every(({ id }) => view.slotHolding(id)?.replica?.ready === true);
   return isWhole ? undefined : current.rollingSince;
+}
+
+/** undefined: the recorded index stays. Indexes of different clusters can't be compared. */
+function configurationIndexOf(view: View): string | undefined {
+  const { status } = view.input;
+  const isOwn =
+    status.clusterId !== undefined &&
+    status.recovery?.startedTime === undefined &&
+    !isConfigurationForeign(view);
+  return isOwn && view.settled ? view.configuration?.index.toString() : undefined;
 }
 
 /** spec.replicas, if each of these slots has a voter and there are no other members. */

@@ -84,6 +84,12 @@ export const statusSchema = z
       .describe(
         "UIDs of claims that had data of another cluster when their replica last answered. If an adoption finds several clusters, the claims of all are listed. The operator deletes them only in a recovery that a person has confirmed.",
       ),
+    configurationIndex: z
+      .string()
+      .optional()
+      .describe(
+        "Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.",
+      ),
     diskConflict: z
       .object({
         reason: z.enum(["DiskCopied", "LeaderOutdated"]).describe("The reason of `Degraded`."),

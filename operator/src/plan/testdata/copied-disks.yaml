@@ -157,3 +157,36 @@ given:
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none, claim: deleting } ]
   configuration: { voters: a }
 steps: []
+---
+title: "an old copy that starts before the newer members gets no learner"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, configurationIndex: "7", members: [ { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: blank c2 } ]
+  configuration: { voters: a, index: 1 }
+steps: []
+conditions:
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (Starting). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+---
+title: "a silent voter that a person has removed does not make the leader seem outdated"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, configurationIndex: "7", members: [ { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: member c } ]
+  configuration: { voters: a c, index: 9 }
+steps: []
+conditions:
+  Progressing: "True CatchingUp: new members are catching up: slot 1 (Starting)"
+  Degraded: "True MembersMissing: 2 of 3 members: new ones are being added"
+---
+title: "an old copy goes on when the newer members have new disks"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, configurationIndex: "7", members: [ { id: a, name: store-0, slot: 0, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: member a }, { says: silent 5, replica: Starting, claim: unbound }, { says: blank c2 } ]
+  configuration: { voters: a, index: 1 }
+steps:
+  - "changeMembership @1 voters a learners c2 # add learners: c2 (slot 2)"
+conditions:
+  Progressing: "True ChangingMembers: add learners: c2 (slot 2); new members are catching up: slots 1 (Starting), 2"
+  Degraded: "True MembersMissing: 1 of 3 members: new ones are being added"
