@@ -17,6 +17,7 @@ import {
   type CallOptions,
   type Invitation,
   type MemberListing,
+  type MemberRecord,
   type ReadOptions,
   ReplicaError,
   type TargetMember,
