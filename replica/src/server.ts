@@ -52,6 +52,7 @@ import { withPatience } from "./storage/patient-files.ts";
 import { isOfLog } from "./storage/segments/segment-maker.ts";
 import { DirectoryWatch } from "./storage/system/directory-watch.ts";
 import { systemMachine } from "./storage/system/system-machine.ts";
+import { unnamedVolumeOf } from "./storage/system/unnamed-volume.ts";
 import type { DataDirectory } from "./storage/types.ts";
 import { startTracing } from "./tracing/start-tracing.ts";
 import { dialPeers } from "./transport/http2/dial-peers.ts";
@@ -151,6 +152,7 @@ export async function startReplica(
   for (const task of tasks) task.start();
   const stopDiskChecks = checkDiskWithoutMember(lifecycle, disk);
   reportHidden(config, log);
+  void reportUnnamedVolume(config, log);
   for (const origin of wildcardOrigins(allowedOrigins)) log.record("replica.origin.wildcard", { origin });
   recordStarted(config, log, { clientServer, peerServer, probes });
   return {
@@ -317,6 +319,11 @@ function reportHidden(config: ReplicaConfig, log: ReplicaEvents): void {
     if (isHidden) log.record("replica.hidden", { setting, url, listens });
   }
   void reportLoopback(config, log);
+}
+
+async function reportUnnamedVolume({ dataDir }: ReplicaConfig, log: ReplicaEvents): Promise<void> {
+  const volume = await unnamedVolumeOf(dataDir);
+  if (volume !== undefined) log.record("replica.volume.unnamed", { dataDir, volume });
 }
 
 interface Probes {

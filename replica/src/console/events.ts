@@ -9,6 +9,7 @@ const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "replica.started": null,
   "replica.hidden": null,
   "replica.loopback": null,
+  "replica.volume.unnamed": "problem",
   "replica.peer.unlisted": null,
   "replica.url.unlisted": null,
   "replica.origin.wildcard": null,

@@ -59,6 +59,15 @@ export const processMessages = defineMessages({
       "The name stands for loopback here. Debian and Ubuntu write such a line for the host's name into /etc/hosts.",
     action: "Change the setting or /etc/hosts, unless all callers of this port run on this machine.",
   },
+  "replica.volume.unnamed": {
+    level: "warn",
+    text: "the data directory {dataDir} is in the unnamed volume {volume}, so the next container may start without this data: mount a named volume or a folder at {dataDir}",
+    fields: { dataDir: "the data directory", volume: "the id by which Docker or Podman lists the volume" },
+    meaning:
+      "No volume was mounted at the data directory, perhaps because of a misspelt path, so the container got a volume of its own. `docker run --rm` deletes it, and `docker compose down` leaves it unused.",
+    action:
+      "None for a trial. To keep the data, stop the container without removing it, copy the volume into a named one with `cp -a`, and mount that.",
+  },
   "replica.peer.unlisted": {
     level: "warn",
     text: "--peer-advertise is {url}, but the list of members has {listedUrl}. Keep that address until the list has the new one. If the other members can reach the new one, run: {command}",
