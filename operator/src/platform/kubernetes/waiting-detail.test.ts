@@ -156,6 +156,11 @@ describe("the message for a process that does not run", () => {
       "rstore: permission denied; let this user read it, or restore as root\n",
       ": rstore: permission denied; let this user read it, or restore as root. On Kubernetes, restores don't run as root: give the files to the pod's user, by default with chown 65532",
     ],
+    [
+      "a snapshot of etcd that was named by its folder",
+      "rstore: Restore a snapshot by its own path, not by its folder\n",
+      ": rstore: Restore a snapshot by its own path, not by its folder. On Kubernetes, set spec.restoreFrom.volume.folder to the snapshot's path in the volume",
+    ],
   ])("has the exit code and the last words, for a log of %s", (_what, log, said) => {
     const terminated = { exitCode: 64, ...(log === undefined ? {} : { message: log }) };
     expect(detailOf({ state: backOff, lastState: { terminated } })).toBe(`it ended with exit code 64${said}`);

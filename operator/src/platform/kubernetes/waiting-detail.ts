@@ -178,6 +178,8 @@ function optionAdvice(said: string, container: string | undefined): string {
     return ". On Kubernetes, if status.recovery lists another disk: copy this volume, delete its claim and pod, and confirm the next plan";
   if (said.includes("or restore as root"))
     return ". On Kubernetes, restores don't run as root: give the files to the pod's user, by default with chown 65532";
+  if (said.includes("Restore a snapshot by its own path"))
+    return ". On Kubernetes, set spec.restoreFrom.volume.folder to the snapshot's path in the volume";
   if (!said.includes("with --encryption-key-file")) return "";
   const field = container === backupName ? "spec.backup" : "spec.restoreFrom";
   return `. On Kubernetes, set RSTORE_ENCRYPTION_KEY_FILE in the Secret that ${field}.secretName names`;
