@@ -25,16 +25,20 @@ function clientWith(fetch: (url: string) => Response, options: { exactlyOnce?: b
   return client;
 }
 
-test("a request has the trace context of its span", async () => {
+test.each([
+  ["ot=th:8", "ot=th:8"],
+  ["a=1\nb=2", undefined],
+])("a request has the trace context of its span, with the state %j as %j", async (traceState, sent) => {
   const range = toBinary(RangeResponseSchema, create(RangeResponseSchema, { count: 2n }));
   const fetch = vi.fn(async (_url: string, _init: RequestInit) => responseOf(range));
   vi.stubGlobal("fetch", fetch);
   onTestFinished(() => void vi.unstubAllGlobals());
-  const span = { traceParent: "00-1-2-01", traceState: "ot=th:8", end() {} };
+  const span = { traceParent: "00-1-2-01", traceState, end() {} };
   const tracing = { call: () => span, request: () => span };
   using client = new Client({ endpoints: ["http://a:4001"], discover: false, tracing });
   await client.range({ prefix: "a/", countOnly: true });
-  expect(fetch.mock.calls[0]![1].headers).toMatchObject({ traceparent: "00-1-2-01", tracestate: "ot=th:8" });
+  const { traceparent, tracestate } = fetch.mock.calls[0]![1].headers as Record<string, string>;
+  expect([traceparent, tracestate]).toEqual(["00-1-2-01", sent]);
 });
 
 test.each<Record<string, string>>([{}, { "content-length": "" }, { "content-length": "92" }])(

@@ -1,6 +1,7 @@
 import { bodyLengthHeader } from "@rstore/proto/words/body-length";
 import { failoverHeader } from "@rstore/proto/words/failover";
 import { messageOf } from "@rstore/proto/words/is-error";
+import { traceStateFrom } from "@rstore/proto/words/trace-state";
 import { Answer, settle } from "./answer.ts";
 import { anySignal } from "./any-signal.ts";
 import { AttemptError } from "./attempt-error.ts";
@@ -51,11 +52,12 @@ class FetchConnection implements ReplicaConnection, Channel {
     const { serverTimeoutMs, requestId, trace, authorization, canFailOver } = options;
     const timeout = new AbortController();
     const timer = new AttemptTimer(options, () => timeout.abort());
+    const traceState = traceStateFrom(trace?.traceState);
     const headers = {
       "connect-timeout-ms": Math.ceil(serverTimeoutMs).toString(),
       "x-request-id": requestId,
       ...(trace?.traceParent !== undefined && { traceparent: trace.traceParent }),
-      ...(trace?.traceState !== undefined && { tracestate: trace.traceState }),
+      ...(traceState !== undefined && { tracestate: traceState }),
       ...(authorization !== undefined && { authorization }),
       ...(canFailOver && { [failoverHeader]: "true" }),
     };

@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import { ClientConnection } from "@rstore/proto/http2/client-connection";
 import { connectionFailure } from "@rstore/proto/words/connection-failure";
 import { failoverHeader } from "@rstore/proto/words/failover";
+import { traceStateFrom } from "@rstore/proto/words/trace-state";
 import { Answer, settle } from "./answer.ts";
 import { AttemptError } from "./attempt-error.ts";
 import { AttemptTimer } from "./attempt-timer.ts";
@@ -185,7 +186,7 @@ export class Session implements Channel {
           // A program in JavaScript may give a number, and the header encoder takes only strings.
           "x-request-id": String(requestId),
           traceparent: trace?.traceParent,
-          tracestate: trace?.traceState,
+          tracestate: traceStateFrom(trace?.traceState),
           authorization,
           [failoverHeader]: canFailOver ? "true" : undefined,
         },

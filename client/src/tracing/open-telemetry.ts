@@ -10,7 +10,6 @@ import {
   type TracerProvider,
   trace,
 } from "@opentelemetry/api";
-import { traceStateFrom } from "@rstore/proto/words/trace-state";
 import { version } from "../version.ts";
 import type { CallSpan, ClientTracing, RequestSpan } from "./types.ts";
 
@@ -81,7 +80,7 @@ class SpanOfRequest implements RequestSpan {
   }
 
   get traceState(): string | undefined {
-    return traceStateFrom(this.#span.spanContext().traceState?.serialize());
+    return this.#span.spanContext().traceState?.serialize();
   }
 
   end(problem?: string): void {

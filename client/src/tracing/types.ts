@@ -8,7 +8,7 @@ export interface CallSpan {
 export interface RequestSpan {
   /** The value of the header `traceparent`. Without it, the header is not sent. */
   readonly traceParent: string | undefined;
-  /** The value of the header `tracestate`, if the trace has one. */
+  /** The value of the header `tracestate`, if the trace has one. It is not sent unless it is ASCII text of at most 512 characters. */
   readonly traceState?: string | undefined;
   end(problem?: string): void;
 }
