@@ -18,6 +18,11 @@ test("without tracing, the caller's trace context is still forwarded to the lead
   expect(intake.admit({ requestId: "a", ...trace, traceParent: "junk" }, "Put").trace).toBeUndefined();
 });
 
+test("a tracestate may have tabs between its entries", () => {
+  const trace = { traceParent, traceState: "a=1,\tb=2" };
+  expect(intake.admit({ requestId: "a", ...trace }, "Put").trace).toEqual(trace);
+});
+
 test("a tracestate of more than 512 characters is dropped, and the traceparent is kept", () => {
   const { trace } = intake.admit({ requestId: "a", traceParent, traceState: "a=".padEnd(513, "x") }, "Put");
   expect(trace).toEqual({ traceParent, traceState: "" });
