@@ -4,7 +4,10 @@ import type { AcceptedChannel, ChannelReader, Connection } from "./network.types
 import { PeerError, peerErrorFrom } from "./peer-error.ts";
 import type { PeerRefusal } from "./types.ts";
 
-/** Bytes of a request in addition to its payload: the hello, the names of requests, and field headers. */
+/**
+ * Bytes of a request in addition to its payload: the hello, the origin of one write, and field headers. The origins of
+ * several writes can be larger, but their payload ends at `forwardTargetBytes`.
+ */
 const REQUEST_OVERHEAD_BYTES = 16 * 1024;
 /** The longest deadline, and the default for callers without one. */
 const TIMEOUT_MAX_MS = 60_000;
