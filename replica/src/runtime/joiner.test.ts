@@ -82,6 +82,19 @@ test.each([
   expect(remove).toHaveBeenCalledTimes(removals);
 });
 
+test("a learner that had asked to leave deletes the mark if it is still a member", async () => {
+  const api = {
+    identity: () => ({ ...identity, clusterId: 1n }),
+    status: () => ({ role: "learner" }),
+    listMembers: async () => ({ members: [{ id: 4n }], committed: true }),
+  };
+  const { joiner, clock, remove } = createJoiner(api, { kind: MemberKind.LEARNER }, 4n);
+  joiner.start();
+  await clock.idle(5_000);
+  joiner.stop();
+  expect(remove).toHaveBeenCalledOnce();
+});
+
 test("a bootstrap is refused while another replica in --join is being bootstrapped (B3)", async () => {
   const bootstrapBeside = (other: object): Promise<void> =>
     createJoiner({ identity: () => identity }, { ...identity, ...other }).joiner.refuseSecondCluster(7n);

@@ -130,12 +130,11 @@ export class Joiner {
       }
       const { role } = api.status();
       const isBlank = clusterId === 0n;
-      if (!isBlank && role !== "learner") {
+      if (!isBlank) {
         // A member that is starting or recovering its store has a cluster and no role.
         if (role === "uninitialized") return;
-        this.#logVote();
         await this.#forgetFailedLeave(memberId);
-        return;
+        if (role !== "learner") return this.#logVote();
       }
       this.#hasLoggedVote = false;
       peerUrl = this.#choose(identity.peerUrl);

@@ -11,9 +11,9 @@ const refusal = "the change needs members that do not answer";
 const timeout = "no leader confirmed the read before its deadline";
 
 test.each([
-  ["the leader's refusal, although the deadline ends its last attempt", 500, refusal, true],
-  ["the timeout if no read succeeds", 60_000, timeout, false],
-])("a member that can't leave logs %s", async (_, readMs, why, isRequested) => {
+  ["the leader's refusal, although the deadline ends its last attempt", 500, refusal],
+  ["the timeout if no read succeeds", 60_000, timeout],
+])("a member that can't leave logs %s", async (_, readMs, why) => {
   const clock = new ManualClock();
   const record = vi.fn();
   const members = [1n, 2n, 3n].map((id) => ({ id, kind: "voter", peerUrl: `http://${id}.example` }));
@@ -30,12 +30,12 @@ test.each([
   };
   const leaving = leaveCluster({
     api: api as unknown as ReplicaApi,
-    call: () => Promise.reject(new PeerError("internal", refusal)),
+    call: () => Promise.reject(new PeerError("misdirected", refusal)),
     clock,
     log: { record } as unknown as Logger,
   });
   await clock.idle(10_000);
-  expect(await leaving).toBe(isRequested);
+  expect(await leaving).toBe(false);
   expect(record).toHaveBeenCalledWith("replica.leave.failed", { why });
 });
 
@@ -72,8 +72,8 @@ test("a leader whose successor leaves too and gives leadership back chooses anot
   expect(targets).toEqual([NO_MEMBER, 5n]);
 });
 
-/** Lets member 1 of the voters 1 and 2 leave. Returns the reason that it logs for its failure. */
-async function failureOf(api: object, listing: object = {}): Promise<unknown> {
+/** Lets member 1 of the voters 1 and 2 leave. `why` is the reason that it logs for its failure. */
+async function leave(api: object, listing: object = {}, call = async (): Promise<void> => {}) {
   const clock = new ManualClock();
   const record = vi.fn();
   const members = [1n, 2n].map((id) => ({ id, kind: "voter", peerUrl: `http://${id}.example` }));
@@ -85,15 +85,41 @@ async function failureOf(api: object, listing: object = {}): Promise<unknown> {
       listMembers: async () => ({ members, progress, committed: true, ...listing }),
       ...api,
     } as unknown as ReplicaApi,
-    call: (async () => {}) as unknown as CallPeerPort,
+    call: call as unknown as CallPeerPort,
     clock,
     log: { record } as unknown as Logger,
   });
   await clock.settle();
   await clock.idle(10_000);
-  await leaving;
-  return record.mock.calls.find(([id]) => id === "replica.leave.failed")?.[1].why;
+  const mayHaveLeft = await leaving;
+  return { mayHaveLeft, why: record.mock.calls.find(([id]) => id === "replica.leave.failed")?.[1].why };
 }
+
+async function failureOf(api: object, listing: object = {}): Promise<unknown> {
+  return (await leave(api, listing)).why;
+}
+
+test("a request without an answer may remove the member, although the leader refuses the later ones", async () => {
+  const call = vi
+    .fn(() => Promise.reject(new PeerError("misdirected", refusal)))
+    .mockRejectedValueOnce(new PeerError("unreachable", "the connection broke before the answer"));
+  expect(await leave({}, {}, call)).toEqual({ mayHaveLeft: true, why: refusal });
+});
+
+test("a request without an answer can't remove the member once another change is complete", async () => {
+  const last = { id: 1n, kind: "voter" };
+  const members = [last, { id: 2n, kind: "voter" }];
+  const listMembers = vi
+    .fn(async () => ({ members: [last], configurationIndex: 7n, committed: true }))
+    .mockResolvedValueOnce({ members, configurationIndex: 5n, committed: true });
+  const call = () => Promise.reject(new PeerError("timeout", "no answer"));
+  expect(await leave({ listMembers }, {}, call)).toMatchObject({ mayHaveLeft: false });
+});
+
+test("a member that somebody else has just removed does not count as one that has left", async () => {
+  const members = [{ id: 2n, kind: "voter" }];
+  expect(await leave({}, { members })).toEqual({ mayHaveLeft: false, why: undefined });
+});
 
 test("a leader whose only successor gives leadership back keeps it for a while, so that the other can leave", async () => {
   const transferLeadership = vi.fn(async () => ({ leaderId: 2n }));

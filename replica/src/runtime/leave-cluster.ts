@@ -2,6 +2,7 @@ import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import type { Logger } from "../log.ts";
 import { type MemberId, NO_MEMBER } from "../raft/types.ts";
+import { PeerError } from "../transport/peer-error.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import type { Clock } from "./clock.ts";
 import { type MemberListing, type ReplicaApi, ReplicaError } from "./replica-api.ts";
@@ -21,8 +22,8 @@ interface LeavingParts {
 }
 
 /**
- * Removes this member from its cluster, and waits until its disk knows. Returns whether it has requested its removal. A
- * request without an answer counts, too, because it may take effect after this process has ended. Never rejects.
+ * Removes this member from its cluster, and waits until its disk knows. Returns whether its own request may have removed
+ * it. A request without an answer counts, because it may take effect after this process has ended. Never rejects.
  */
 export async function leaveCluster(parts: LeavingParts): Promise<boolean> {
   const { api, clock, log } = parts;
@@ -31,10 +32,10 @@ export async function leaveCluster(parts: LeavingParts): Promise<boolean> {
   let why = "";
   while (clock.nowMs() < deadlineMs) {
     const { clusterId, removedIndex } = api.identity();
-    if (clusterId === 0n || removedIndex !== undefined) return departure.isRequested;
+    if (clusterId === 0n || removedIndex !== undefined) return departure.mayHaveLeft;
     const hasTime = deadlineMs - clock.nowMs() >= ATTEMPT_MIN_MS;
     try {
-      if (!departure.isConfirmed) why = await departure.attempt();
+      if (!departure.isRemoved) why = await departure.attempt();
     } catch (error) {
       if (hasTime || why === "") why = error instanceof Error ? error.message : `${error}`;
       if (error instanceof ReplicaError && error.reason === "quorum-at-risk") break;
@@ -43,28 +44,30 @@ export async function leaveCluster(parts: LeavingParts): Promise<boolean> {
       clock.after(RETRY_MS, resolve);
     });
   }
-  if (!departure.isConfirmed) log.record("replica.leave.failed", { why });
-  return departure.isRequested;
+  if (!departure.isRemoved) log.record("replica.leave.failed", { why });
+  return departure.mayHaveLeft;
 }
 
 /** The attempts of a member to remove itself. */
 class Departure {
-  /** A leader was asked for the removal. */
-  isRequested = false;
-  /** The leader has answered that the removal is committed. */
-  isConfirmed = false;
+  /** A request of this member has removed it, or still can. */
+  mayHaveLeft = false;
+  /** The removal is committed, whoever has requested it. */
+  isRemoved = false;
   readonly #parts: LeavingParts;
   readonly #deadlineMs: number;
   /** The members to which this one has transferred leadership. */
   readonly #successors = new Set<MemberId>();
   #lastTransferMs = 0;
+  /** The configuration that the last request expected. A request has no effect on any other. */
+  #expectedIndex = 0n;
 
   constructor(parts: LeavingParts, deadlineMs: number) {
     this.#parts = parts;
     this.#deadlineMs = deadlineMs;
   }
 
-  /** Returns why the removal is not confirmed yet, or "" if it is. */
+  /** Returns why the member is not removed yet, or "" if it is. */
   async attempt(): Promise<string> {
     const { api, call } = this.#parts;
     const deadlineMs = this.#deadlineMs;
@@ -73,6 +76,9 @@ class Departure {
     if (listing.joint || !listing.committed) return "another membership change is in progress";
     const { memberId, leaderId } = api.answerState();
     const others = listing.members.filter(({ id }) => id !== memberId);
+    this.isRemoved = others.length === listing.members.length;
+    if (this.isRemoved) return "";
+    this.mayHaveLeft &&= listing.configurationIndex === this.#expectedIndex;
     if (!others.some(({ kind }) => kind === "voter")) {
       throw new ReplicaError("quorum-at-risk", "the last voter can't leave its cluster");
     }
@@ -83,10 +89,16 @@ class Departure {
       id,
       kind: kind === "learner" ? MemberKind.LEARNER : MemberKind.VOTER,
     }));
-    const request = { expectedConfigurationIndex: listing.configurationIndex, members };
-    this.isRequested = true;
-    await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
-    this.isConfirmed = true;
+    this.#expectedIndex = listing.configurationIndex;
+    const request = { expectedConfigurationIndex: this.#expectedIndex, members };
+    try {
+      await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
+    } catch (error) {
+      this.mayHaveLeft ||= !isRefusal(error);
+      throw error;
+    }
+    this.mayHaveLeft = true;
+    this.isRemoved = true;
     return "";
   }
 
@@ -116,4 +128,9 @@ class Departure {
     this.#successors.add(leaderId);
     this.#lastTransferMs = clock.nowMs();
   }
+}
+
+/** Whether the leader has answered FAILED_PRECONDITION or PERMISSION_DENIED. It does so only before it proposes a change. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof PeerError && (error.code === "misdirected" || error.code === "refused");
 }

@@ -29,7 +29,7 @@ export interface Layout {
    * none.
    */
   readonly resetMark: string;
-  /** Contains the id of the member that has left its cluster by itself. */
+  /** Contains the id of the member that has requested its own removal. */
   readonly leftMark: string;
   readonly reserve: string;
 }
