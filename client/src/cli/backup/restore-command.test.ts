@@ -247,12 +247,14 @@ test("a restore does not take another file named db for one of etcd", async () =
 });
 
 test.each([
-  ["warn of a later backup with a lower revision", 3_600_000, true],
-  ["take a backup of some seconds later for a difference of clocks", 5_000, false],
-])("restore and verify %s", async (_, timeMs, warns) => {
+  ["warn of a later full copy with a lower revision", 0, 3_600_000, true],
+  ["take a full copy of some seconds later for a difference of clocks", 0, 5_000, false],
+  ["take a later increment without a later full copy for a wrong clock", 5, 3_600_000, false],
+])("restore and verify %s", async (_, afterRevision, timeMs, warns) => {
   const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 5 });
   await writeBackup(target, { afterRevision: 0, revision: 20 });
-  await writeBackup(target, { afterRevision: 0, revision: 10, timeMs });
+  await writeBackup(target, { afterRevision, revision: 10, timeMs });
   const result = { clusterId: "c2", memberId: "a1", revision: "30", keys: 20, leases: 0 };
   vi.mocked(restoreParts).mockResolvedValueOnce(result);
   const expected = { code: 0, stderr: warns ? expect.stringContaining("add --revision 10") : "" };

@@ -4,13 +4,17 @@ import type { BackupEntry } from "./targets/backup-name.ts";
 /** The clocks of two members that write backups at once may differ by this much without a warning. */
 const SKEW_MAX_MS = 60_000;
 
-/** A warning if the plan for the newest state leaves out a later backup, because that backup has a lower revision. */
+/**
+ * A warning if the plan for the newest state leaves out a later full copy, because that copy has a lower revision. A later
+ * increment alone shows only a wrong clock: increments fail while a store is behind its last backup.
+ */
 export function setBackWarning(entries: readonly BackupEntry[], { files }: RestorePlan): string | undefined {
   const last = files.at(-1)!;
-  const later = entries.findLast(
+  const later = entries.filter(
     ({ clusterId, revision, timeMs }) =>
       clusterId === last.clusterId && revision < last.revision && timeMs > last.timeMs + SKEW_MAX_MS,
   );
-  if (later === undefined) return undefined;
-  return `warning: ${later.name} is newer than the backup of revision ${last.revision}, but has a lower revision. If the store was set back, such as by a snapshot of its disk, add --revision ${later.revision} to the restore for the writes since then`;
+  if (!later.some(({ afterRevision }) => afterRevision === 0)) return undefined;
+  const { name, revision } = later.at(-1)!;
+  return `warning: ${name} is newer than the backup of revision ${last.revision}, but has a lower revision. If the store was set back, such as by a snapshot of its disk, add --revision ${revision} to the restore for the writes since then. Ignore this warning if the clock of a member was wrong, or if that backup was made with --serializable`;
 }
