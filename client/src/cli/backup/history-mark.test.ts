@@ -60,6 +60,19 @@ test.each(increments)(
   },
 );
 
+test("verify and restore name both histories if a full copy of one lies within an increment of the other", async () => {
+  const { folder, target } = await targetWithCopy();
+  await writeBackup(target, { afterRevision: 10, revision: 20 }, [
+    [5, 200],
+    [10, 400],
+  ]);
+  await writeBackup(target, { afterRevision: 0, revision: 15, timeMs: 900 }, [[10, 800]]);
+  const [, copy, increment] = (await target.list()).map(({ name }) => name);
+  const advice = `To restore revision 15 of 1970-01-01T00:00:00.900Z, add --without ${increment}. To restore the other history from an earlier full copy, add --without ${copy}`;
+  expect((await runCli(["backup", "verify", folder])).stderr).toContain(advice);
+  await expect(restoredParts(target)).rejects.toThrow(new RegExp(`${advice}$`));
+});
+
 test.each(increments)(
   "--incremental compares the last backup and a store with %s",
   async (_, pairs, continues) => {

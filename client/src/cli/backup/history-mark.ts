@@ -38,7 +38,16 @@ export class HistoryCheck {
     this.#earlier = { ...entry, mark: markOf(notes, entry.revision) };
     if (earlier === undefined || !isOtherHistory(earlier, notes)) return;
     throw new OtherHistoryError(
-      `${entry.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk`,
+      `${entry.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk. ${waysToRestore(earlier, entry)}`,
     );
   }
+}
+
+/** Only a person can tell which history is wanted. */
+function waysToRestore(earlier: BackupEntry, increment: BackupEntry): string {
+  const time = new Date(earlier.timeMs).toISOString();
+  const first = `To restore revision ${earlier.revision} of ${time}, add --without ${increment.name}`;
+  const isLaterCopy = earlier.afterRevision === 0 && earlier.timeMs > increment.timeMs;
+  if (!isLaterCopy) return first;
+  return `${first}. To restore the other history from an earlier full copy, add --without ${earlier.name}`;
 }

@@ -30,21 +30,21 @@ export async function* readPlan(
   const history = new HistoryCheck();
   let reached = 0;
   for (const entry of files) {
+    const notes: BackupTime[] = [];
     try {
       const reader = await openBackup(target, entry, key);
-      const notes: BackupTime[] = [];
       for await (const block of reader.blocks()) {
         if (block.type === "changes") yield { ...block, data: sliceChanges(block.data, reached, through) };
         else if (block.kind >= OPTIONAL_KINDS_FROM) notes.push(...notesIn(block));
         // Each backup has these sections whole, so only those of the last one count.
         else if (entry === files.at(-1)) yield block;
       }
-      history.add(entry, notes);
     } catch (cause) {
       if (cause instanceof WrongKeyError)
         throw await withKeyAdvice(cause, target, { files, failed: entry }, key);
       throw await withAdvice(cause, target, entry.name);
     }
+    history.add(entry, notes);
     reached = entry.revision;
   }
 }
