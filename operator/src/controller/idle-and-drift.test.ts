@@ -241,6 +241,23 @@ describe("an idle store", () => {
     expect(world.degraded()).toMatchObject({ reason: "FullStrength" });
   });
 
+  it("keeps its status when it is read again under an old definition, since each change starts a reconcile", async () => {
+    const { client, watches, clock, turn, read } = await createWorld();
+    const replace = client.replaceStatus.bind(client);
+    client.replaceStatus = async (object) => {
+      const { configurationIndex: _, ...status } = (object as unknown as ReplicatedStore).status ?? {};
+      return replace({ ...object, status });
+    };
+    watches.isSilent = true;
+    const statusAfterTurn = async () => {
+      clock.jump(1_000);
+      await turn();
+      return (read("ReplicatedStore") as unknown as ReplicatedStore).status;
+    };
+    for (let turns = 0; turns < 4; turns += 1) await turn();
+    expect(await statusAfterTurn()).toEqual(await statusAfterTurn());
+  });
+
   it("is read with nine calls while the watches are silent", async () => {
     const world = await createWorld();
     await settle(world);

@@ -112,16 +112,20 @@ function summaryOf(conditions: readonly Condition[]): string {
   return "Healthy";
 }
 
-/** Updated once a minute, and whenever another field changes. */
+/**
+ * Updated once a minute, and whenever another field changes. A field that an old definition drops would seem to change
+ * in every reconcile, and each new time would start the next one.
+ */
 function observedTime(
-  { now }: PlanInput,
+  { now, findings = [] }: PlanInput,
   current: ReplicatedStoreStatus,
   next: ReplicatedStoreStatus,
 ): string {
   const before = millisecondsFromTimestamp(current.lastObservedTime);
   const isRecent = before !== undefined && now - before < OBSERVED_EVERY_SECONDS * 1_000 && now >= before;
   const isSame = sameContent(current, { ...next, lastObservedTime: current.lastObservedTime });
-  return isRecent && isSame ? current.lastObservedTime! : timestampFromMilliseconds(now);
+  const mayDropFields = findings.some(({ reason }) => reason === "OldDefinition");
+  return isRecent && (isSame || mayDropFields) ? current.lastObservedTime! : timestampFromMilliseconds(now);
 }
 
 /** Compares plain JSON, in any order of fields. */
