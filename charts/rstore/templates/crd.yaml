@@ -1545,7 +1545,7 @@ spec:
                   description: Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.
                   type: string
                 diskConflict:
-                  description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when one of the claims is deleted.
+                  description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when the claim of the old copy is deleted.
                   type: object
                   properties:
                     reason:
@@ -1558,7 +1558,7 @@ spec:
                       type: array
                       items:
                         type: string
-                      description: UIDs of the claims.
+                      description: UIDs of the claims. With `LeaderOutdated`, the first has the old copy.
                   required:
                     - reason
                     - claims

@@ -76,7 +76,12 @@ function newerThanLeader(view: View): readonly Slot[] {
 export function diskConflictOf(view: View): DiskConflict | undefined {
   const { status } = view.input;
   if (status.recovery?.startedTime !== undefined) return undefined;
-  if (slotsInConflict(view).some(isUnread)) return status.diskConflict;
+  const recorded = slotsInConflict(view);
+  // An old copy shows only while it leads.
+  const awaitsLeader = status.diskConflict?.reason === "LeaderOutdated" && view.configuration === undefined;
+  if (recorded.some(isUnread) || (awaitsLeader && recorded.length > 0)) {
+    return { reason: status.diskConflict!.reason, claims: claimsOf(recorded) };
+  }
   if (clusterIdsOf(view.input).length > 1) return undefined;
   // Blank copies have no writes, and the majority has those of a copy that it refuses.
   const copies = [...copiesByMember(orderedSlots(view)).values()]
@@ -92,11 +97,18 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
 
 /** Reports a recorded conflict that can't be checked now. */
 export function explainUnreadConflict(view: View): readonly Finding[] {
-  const unread = slotsInConflict(view).filter(isUnread);
+  const slots = slotsInConflict(view);
+  const unread = slots.filter(isUnread);
   if (unread.length === 0) return [];
-  const disks = listSlots(slotsInConflict(view).map(({ index }) => index));
-  const message = `each of the disks in ${disks} may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from ${slotsOf(view, unread)}`;
-  return [trouble(view.input.status.diskConflict!.reason, message)];
+  const { reason } = view.input.status.diskConflict!;
+  const indices = slots.map(({ index }) => index);
+  const wait = `Nothing is changed until the operator gets an answer from ${slotsOf(view, unread)}`;
+  const [old, ...newer] = indices;
+  const message =
+    reason === "DiskCopied"
+      ? `each of the disks in ${listSlots(indices)} may have writes that the others lack. ${wait}, or until only one of these disks is left`
+      : `slot ${old} has led on an old copy of its disk, and ${listSlots(newer)} may have newer writes. ${wait}. If that is impossible, remove the data of either slot ${old} or ${listSlots(newer)}`;
+  return [trouble(reason, message)];
 }
 
 function isUnread({ report }: Slot): boolean {

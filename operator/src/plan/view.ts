@@ -164,13 +164,19 @@ export function isClaimForeign({ input }: View, { claim, report }: Slot): boolea
   return isUnread && input.status.foreignClaims?.includes(claim.uid) === true;
 }
 
-/** The slots of the recorded conflict. Empty as soon as a person has deleted one of its claims. */
+/**
+ * The slots of the recorded conflict that may still have their data, an old copy first. Empty when a person has chosen:
+ * only one disk is left, or the old copy is gone.
+ */
 export function slotsInConflict(view: View): readonly Slot[] {
-  const { claims = [] } = view.input.status.diskConflict ?? {};
-  const slots = orderedSlots(view).filter(
-    ({ claim }) => claim?.deleting === false && claims.includes(claim.uid),
+  const { reason, claims = [] } = view.input.status.diskConflict ?? {};
+  const slots = [...new Set(claims)].flatMap((uid) =>
+    orderedSlots(view).filter(
+      (slot) => slot.claim?.uid === uid && !isDiskGoing(slot) && slot.report.kind !== "blank",
+    ),
   );
-  return slots.length < claims.length ? [] : slots;
+  const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.claim?.uid !== claims[0];
+  return slots.length < 2 || isOldCopyGone ? [] : slots;
 }
 
 /** Whether the volume ends with the process, because its claim was deleted. */

@@ -59,6 +59,7 @@ it("records the index of the store's own committed configuration only", () => {
 });
 
 const copies = { reason: "DiskCopied", claims: ["claim-0", "claim-1"] } as const;
+const outdated = { ...copies, reason: "LeaderOutdated" } as const;
 const alone = { voters: "a", index: 1 };
 
 it.each<[string, Scenario, object | undefined]>([
@@ -67,7 +68,20 @@ it.each<[string, Scenario, object | undefined]>([
   [
     "an outdated leader and the newer members",
     { configuration: alone, slots: [{ says: "member a" }, { says: "leaderless b", configured: 7 }] },
-    { ...copies, reason: "LeaderOutdated" },
+    outdated,
+  ],
+  [
+    "the same claims until the old copy leads again",
+    { status: { diskConflict: outdated }, slots: [{ says: "leaderless a" }, { says: "leaderless b" }] },
+    outdated,
+  ],
+  [
+    "no disk that has turned out to be blank",
+    {
+      status: { diskConflict: { ...outdated, claims: ["claim-0", "claim-1", "claim-2"] } },
+      slots: [{ says: "member a" }, {}, { says: "blank c2" }],
+    },
+    outdated,
   ],
   [
     "the same claims while one is silent",

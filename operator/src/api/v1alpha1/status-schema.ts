@@ -93,11 +93,13 @@ export const statusSchema = z
     diskConflict: z
       .object({
         reason: z.enum(["DiskCopied", "LeaderOutdated"]).describe("The reason of `Degraded`."),
-        claims: z.array(z.string()).describe("UIDs of the claims."),
+        claims: z
+          .array(z.string())
+          .describe("UIDs of the claims. With `LeaderOutdated`, the first has the old copy."),
       })
       .optional()
       .describe(
-        "Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when one of the claims is deleted.",
+        "Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when the claim of the old copy is deleted.",
       ),
     restore: restoreStatusSchema.optional(),
     backup: backupStatusSchema.optional(),

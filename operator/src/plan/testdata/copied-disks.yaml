@@ -127,7 +127,7 @@ given:
 steps:
   - "startSlot 1 # the slot had a member"
 conditions:
-  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slot 1"
+  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slot 1, or until only one of these disks is left"
 ---
 title: "the old copy gets no learner while a newer member restarts: its configuration would then seem the newer one"
 given:
@@ -137,7 +137,7 @@ given:
   configuration: { voters: a, index: 1 }
 steps: []
 conditions:
-  Degraded: "True LeaderOutdated: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slot 1 (Starting)"
+  Degraded: "True LeaderOutdated: slot 0 has led on an old copy of its disk, and slot 1 may have newer writes. Nothing is changed until the operator gets an answer from slot 1 (Starting). If that is impossible, remove the data of either slot 0 or slot 1"
 ---
 title: "the copies in a paused store are reported, and not started"
 given:
@@ -148,9 +148,9 @@ steps: []
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "False Paused: spec.paused is set: only the disruption budget is updated"
-  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until you remove one of them, or until the operator gets an answer from slots 0, 1"
+  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slots 0, 1, or until only one of these disks is left"
 ---
-title: "a recorded conflict ends when a person deletes one of its claims"
+title: "a recorded conflict ends when only one of its claims is left"
 given:
   spec: { replicas: 1 }
   status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
@@ -190,3 +190,39 @@ steps:
 conditions:
   Progressing: "True ChangingMembers: add learners: c2 (slot 2); new members are catching up: slots 1 (Starting), 2"
   Degraded: "True MembersMissing: 1 of 3 members: new ones are being added"
+---
+title: "a newer member that does not answer stays protected when the claim of another one is deleted"
+given:
+  spec: { replicas: 3 }
+  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, claims: [ claim-0, claim-1, claim-2 ] } }
+  slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: blank c2, claim: new } ]
+  configuration: { voters: a, index: 1 }
+steps: []
+conditions:
+  Degraded: "True LeaderOutdated: slot 0 has led on an old copy of its disk, and slot 1 may have newer writes. Nothing is changed until the operator gets an answer from slot 1 (Starting). If that is impossible, remove the data of either slot 0 or slot 1"
+---
+title: "the newer members go on when the claim of the old copy is deleted, although one of them does not answer"
+given:
+  spec: { replicas: 5 }
+  status: { settledReplicas: 5, diskConflict: { reason: LeaderOutdated, claims: [ claim-1, claim-0, claim-2 ] } }
+  slots: [ { says: silent 5, kept: false, replica: none }, { says: blank b2, claim: new }, { says: member c }, { says: member d }, { says: member e } ]
+  configuration: { voters: a b c d e, dead: a b }
+steps:
+  - "setBudget 3 of 0 2 3 4 # evictions must leave 3 of the voters in slots 0, 2, 3, 4"
+  - "startSlot 0 # the slot needs a replica"
+  - "changeMembership @10 voters a b c d e learners b2 # add learners: b2 (slot 1)"
+conditions:
+  Available: "True Serving: 3 of 5 voters are alive and caught up"
+  Progressing: "True ChangingMembers: add learners: b2 (slot 1); replicas are being started; the process of slot 0 is starting"
+  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+---
+title: "one of three copies is deleted: a copy that does not answer is still kept"
+given:
+  spec: { replicas: 1, whenScaled: Delete }
+  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1, claim-2 ] } }
+  slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
+  configuration: { voters: a }
+steps:
+  - "startSlot 1 # the slot had a member"
+conditions:
+  Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slot 1, or until only one of these disks is left"
