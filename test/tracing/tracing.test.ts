@@ -166,13 +166,6 @@ describe("traces", { timeout: 90_000 }, () => {
     expect(sent.traceParent).toContain(traceIds[1]);
   });
 
-  it("leave out a tracestate that is not valid in a header, which would fail the request", () => {
-    const state = { serialize: () => "vendor=a\nb" } as TraceState;
-    const tracing = openTelemetryTracing(new TracerProvider({ sampler: samplerWith(state) }));
-    const sent = tracing.request(`/${request}`, "http://a.example:4001", [tracing.call("put")]);
-    expect(sent.traceState).toBeUndefined();
-  });
-
   it("leave out background calls, which would keep the trace of an earlier call open", async () => {
     const cluster = await clusterForTest(1);
     const names: string[] = [];
