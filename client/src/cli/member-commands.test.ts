@@ -360,7 +360,7 @@ test.each([
   },
 );
 
-test("a voter is replaced in a cluster of 9 voters and 15 members", async () => {
+test("a voter is replaced in a cluster of 9 voters and 6 learners", async () => {
   growTo(9, 6);
   expect((await rstore("member", "add", "--peer-url", newcomer.url, "--replace", "c")).code).toBe(0);
   expect(shapes().at(-1)).toContain("d:voter");

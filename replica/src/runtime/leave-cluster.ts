@@ -59,7 +59,7 @@ class Departure {
   /** The members to which this one has transferred leadership. */
   readonly #successors = new Set<MemberId>();
   #lastTransferMs = 0;
-  /** The configuration that the last request expected. A request has no effect on any other. */
+  /** The configuration that the last request expected. The leader refuses that request for any other configuration. */
   #expectedIndex = 0n;
 
   constructor(parts: LeavingParts, deadlineMs: number) {

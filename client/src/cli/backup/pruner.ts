@@ -52,7 +52,7 @@ export class Pruner {
   }
 
   /**
-   * Whether to prune before the next full copy: once after the start, because the process before may have left backups, and when
+   * Whether to prune before the next full copy: once after the start, because the previous process may have left backups, and when
    * the retry of a failed deletion succeeds. That retry is cheaper than `prune`, which reads a full copy.
    */
   async isDue(): Promise<boolean> {

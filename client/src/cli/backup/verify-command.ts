@@ -94,7 +94,7 @@ export async function verifyBackups(
   if (problems.length > 0) throw new CliError(exitCodes.error, problems.join("\n"));
 }
 
-/** Older increments without the backups before them count as no problem, because a lifecycle rule leaves some each day. */
+/** Older increments that lack an earlier backup only get a warning, because a lifecycle rule leaves some each day. */
 function orphanWarning(entries: readonly BackupEntry[], plan: RestorePlan): string | undefined {
   const canReach = restorable(entries);
   const orphans = entries.filter(({ revision }) => revision < plan.revision && !canReach(revision));

@@ -1,9 +1,9 @@
 import { readFile, realpath } from "node:fs/promises";
 
-/** Docker and Podman give a volume without a name a random one of 64 digits. */
+/** Docker and Podman store an unnamed volume under a random id of 64 hexadecimal digits. */
 const UNNAMED_VOLUME = /\/([0-9a-f]{64})\/_data(\/|$)/;
 
-/** The id of the container volume that has this directory, if that volume has no name. Only Linux shows it. */
+/** The id of the unnamed container volume that contains this directory, if there is one. Works only on Linux. */
 export async function unnamedVolumeOf(directory: string): Promise<string | undefined> {
   try {
     return unnamedVolumeIn(await readFile("/proc/self/mountinfo", "utf8"), await realpath(directory));
@@ -19,7 +19,7 @@ export function unnamedVolumeIn(mountinfo: string, directory: string): string | 
     .map((line) => line.split(" "))
     .map(([, , , source = "", point = ""]) => ({ source, point: unescaped(point) }))
     .filter(({ point }) => point !== "" && `${directory}/`.startsWith(`${point}/`));
-  // The deepest mount has the directory. Of two at the same point, the later hides the earlier.
+  // The deepest mount contains the directory. Of two mounts at the same point, the later one hides the earlier one.
   const deepest = mounts.toSorted((a, b) => a.point.length - b.point.length).at(-1);
   return UNNAMED_VOLUME.exec(deepest?.source ?? "")?.[1];
 }
