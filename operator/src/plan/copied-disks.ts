@@ -6,6 +6,7 @@ import { describeSlots, listSlots } from "./slots.ts";
 import {
   adviceFor,
   clusterIdsOf,
+  givesNoStatus,
   isConfigured,
   isRefused,
   orderedSlots,
@@ -77,13 +78,13 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
   const { status } = view.input;
   if (status.recovery?.startedTime !== undefined) return undefined;
   const recorded = slotsInConflict(view);
-  // An old copy shows only while it leads.
+  // An old copy can be detected only while its replica leads, so the record must outlast an election.
   const awaitsLeader = status.diskConflict?.reason === "LeaderOutdated" && view.configuration === undefined;
   if (recorded.some(isUnread) || (awaitsLeader && recorded.length > 0)) {
     return { reason: status.diskConflict!.reason, claims: claimsOf(recorded) };
   }
   if (clusterIdsOf(view.input).length > 1) return undefined;
-  // Blank copies have no writes, and the majority has those of a copy that it refuses.
+  // Blank copies and refused copies need no record: neither has writes that the majority lacks.
   const copies = [...copiesByMember(orderedSlots(view)).values()]
     .filter((slots) => !hasOneAcceptedCopy(slots))
     .flat()
@@ -111,9 +112,8 @@ export function explainUnreadConflict(view: View): readonly Finding[] {
   return [trouble(reason, message)];
 }
 
-function isUnread({ report }: Slot): boolean {
-  if (report.kind === "member") return report.lacksStatus === true;
-  return report.kind === "silent" || report.kind === "damaged";
+function isUnread(slot: Slot): boolean {
+  return givesNoStatus(slot) || slot.report.kind === "damaged";
 }
 
 /** A UID can occur twice, because the copy of a local directory has the UID of its original. */

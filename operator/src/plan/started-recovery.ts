@@ -7,9 +7,9 @@ import { majorityLost, recovering, warnOfDeletedData } from "./recovery.ts";
 import { maybeSetTemplate } from "./rolling-change.ts";
 import { describeSlots, restoreFailureNote, startSlots } from "./slots.ts";
 import type { Step } from "./step.ts";
-import { orderedSlots, type View } from "./view.ts";
+import { givesNoStatus, orderedSlots, type View } from "./view.ts";
 
-/** Keeps a process on every disk that is left, since the store may have been stopped during the recovery. */
+/** Continues a recovery. Also starts the replicas of the surviving disks, in case the store was stopped meanwhile. */
 export function planStartedRecovery(view: View, recovery: RecoveryStatus): Outcome {
   const slots = recovery.disks.map(({ slot }) => slot);
   const count = Math.max(...slots) + 1;
@@ -30,7 +30,7 @@ function continueRecovery(view: View, recovery: RecoveryStatus): Outcome {
     return giveUp(`the disk in slot ${index} is lost, too: another plan is needed`);
   if (report?.kind !== "member" || report.clusterId === clusterId) return recoverDisk(view, slot, index);
   const resets = orderedSlots(view).flatMap((other) => resetOldDisk(other, recovery));
-  const unread = recovery.disks.map((disk) => disk.slot).filter((other) => isUnread(view.slot(other)));
+  const unread = recovery.disks.map((disk) => disk.slot).filter((other) => givesNoStatus(view.slot(other)));
   if (resets.length + unread.length > 0 || !view.settled) {
     const waits = unread.length === 0 ? "" : `: waiting for ${describeSlots(view, unread)}`;
     return { steps: resets, findings: [recovering(`the new cluster ${report.clusterId} has begun${waits}`)] };
@@ -40,7 +40,7 @@ function continueRecovery(view: View, recovery: RecoveryStatus): Outcome {
   return { steps: [{ kind: "endRecovery", first, reason }], findings: [recovering(reason)] };
 }
 
-/** Whether a majority of the lost cluster is back. It acknowledges writes that the chosen disk lacks. */
+/** Whether the old cluster has a leader again. That leader can acknowledge writes which the recovery would discard. */
 function hasOldLeader({ input }: View, clusterId: string): boolean {
   return input.slots.some(
     ({ report }) => report.kind === "member" && report.clusterId === clusterId && !report.leaderless,
@@ -51,7 +51,7 @@ function giveUp(reason: string): Outcome {
   return { steps: [{ kind: "recordRecovery", recovery: undefined, reason }], findings: [recovering(reason)] };
 }
 
-/** Resets only data that the confirmed plan gives up. Other disks of the old cluster are reported as `TwoClusters` later. */
+/** Resets a disk only if the confirmed plan discards its data. Other disks of the old cluster are later reported as `TwoClusters`. */
 function resetOldDisk({ index: slot, report }: Slot, { clusterId, disks }: RecoveryStatus): readonly Step[] {
   if (report.kind !== "member" && report.kind !== "removed") return [];
   if (report.clusterId !== clusterId) return [];
@@ -62,16 +62,11 @@ function resetOldDisk({ index: slot, report }: Slot, { clusterId, disks }: Recov
   return [{ kind: "resetMember", slot, memberId, clusterId, removedIndex, reason }];
 }
 
-/** Whether the member is that of the planned disk, and its log has not grown since. */
+/** Whether the disk in the plan belongs to this member, and the member's log has not grown since the plan was made. */
 function isAsPlanned(report: Report & { kind: "member" }, disk: RecoveryStatus["disks"][number]): boolean {
   if (report.memberId !== disk.memberId || report.logEnd === undefined) return false;
   const { lastTerm, lastIndex } = report.logEnd;
   return (lastTerm - disk.lastTerm || lastIndex - disk.lastIndex) <= 0;
-}
-
-function isUnread(slot: Slot | undefined): boolean {
-  const report = slot?.report;
-  return report?.kind === "silent" || (report?.kind === "member" && report.lacksStatus === true);
 }
 
 /** The process recovers the disk before its replica starts. */

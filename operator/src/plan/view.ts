@@ -165,8 +165,8 @@ export function isClaimForeign({ input }: View, { claim, report }: Slot): boolea
 }
 
 /**
- * The slots of the recorded conflict that may still have their data, an old copy first. Empty when a person has chosen:
- * only one disk is left, or the old copy is gone.
+ * The slots in `status.diskConflict` that may still have their data. For `LeaderOutdated`, the old copy comes first.
+ * Empty once a person has resolved the conflict by deleting the old copy, or all disks but one.
  */
 export function slotsInConflict(view: View): readonly Slot[] {
   const { reason, claims = [] } = view.input.status.diskConflict ?? {};
@@ -177,6 +177,12 @@ export function slotsInConflict(view: View): readonly Slot[] {
   );
   const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.claim?.uid !== claims[0];
   return slots.length < 2 || isOldCopyGone ? [] : slots;
+}
+
+/** Whether the replica does not answer, or answers only with its identity. */
+export function givesNoStatus(slot: Slot | undefined): boolean {
+  const report = slot?.report;
+  return report?.kind === "silent" || (report?.kind === "member" && report.lacksStatus === true);
 }
 
 /** Whether the volume ends with the process, because its claim was deleted. */

@@ -22,7 +22,7 @@ export function statusChange(step: StatusStep): StatusChange {
       return { recovery: step.recovery };
     case "endRecovery": {
       const { first } = step;
-      // These belong to the lost cluster.
+      // These fields describe the old cluster, and are cleared.
       const over = {
         recovery: undefined,
         change: undefined,

@@ -113,8 +113,9 @@ function summaryOf(conditions: readonly Condition[]): string {
 }
 
 /**
- * Updated once a minute, and whenever another field changes. A field that an old definition drops would seem to change
- * in every reconcile, and each new time would start the next one.
+ * The value of `lastObservedTime`. It is updated once a minute, and whenever another field changes. With an outdated CRD it
+ * is updated only once a minute: the API server drops new fields, so every status would seem changed, and every write
+ * would trigger another reconcile.
  */
 function observedTime(
   { now, findings = [] }: PlanInput,

@@ -10,8 +10,8 @@ export const TXN_RESULT_MAX_BYTES = 4 * 1024 * 1024;
 /** Most bytes of all headers of a request on the client port. */
 export const REQUEST_HEADERS_MAX_BYTES = 16 * 1024;
 
-/** Most voters of a cluster. */
+/** The maximum number of voters in a cluster. */
 export const VOTERS_MAX = 9;
 
-/** Most voters and learners of a cluster together. */
+/** The maximum number of members in a cluster, including learners. */
 export const MEMBERS_MAX = 16;

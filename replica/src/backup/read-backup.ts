@@ -91,8 +91,8 @@ function copyAccess(access: AccessReads): Uint8Array | undefined {
 }
 
 /**
- * Begins with the last time before `after`. That time shows when the first changes came, and whether the earlier backup has the
- * same history.
+ * The noted times of revisions, beginning with the last one before revision `after`. Readers use that time to date the
+ * first changes, and to check that the earlier backup has the same history.
  */
 function* times(reads: StateReads, after: bigint, through: bigint): Generator<BackupPart> {
   const first = after > 0n ? after - 1n : 0n;

@@ -1,5 +1,6 @@
 import { MEMBERS_MAX, VOTERS_MAX } from "@rstore/proto/words/limits";
 import { type JoinToken, withInvitation, withoutInvitation } from "./invitations.ts";
+import { isSettled } from "./membership.ts";
 import {
   type CallOptions,
   type Invitation,
@@ -77,7 +78,7 @@ export class Admissions {
     // Checked first, so that no learner waits for a replica that is refused.
     const left = isNew && token ? withoutInvitation(invitations, token, time.wallMs) : invitations;
     const company = this.#companyOf(newcomer.id, listing, time.nowMs);
-    if (listing.joint || !listing.committed) return { kind: undefined, leaderPeerUrl: "" };
+    if (!isSettled(listing)) return { kind: undefined, leaderPeerUrl: "" };
     let target: TargetMember[] | undefined;
     try {
       target = planAdmission(listing, memberId, newcomer, company);

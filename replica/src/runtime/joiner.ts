@@ -10,6 +10,7 @@ import { clustersOf, identitiesAt, type PeerAnswer, type PeerCluster } from "./c
 import type { ReplicaConfig } from "./config.ts";
 import { leaveCluster } from "./leave-cluster.ts";
 import { LeftMark } from "./left-mark.ts";
+import { isSettled } from "./membership.ts";
 import type { Replica } from "./replica.ts";
 import { type ReplicaApi, ReplicaError } from "./replica-api.ts";
 import { listFrom } from "./setting-types.ts";
@@ -172,7 +173,7 @@ export class Joiner {
     const options = { minRevision: 0n, deadlineMs: clock.nowMs() + IDENTITY_MAX_MS };
     // Without a majority the read fails, and the next turn repeats it.
     const listing = await api.listMembers({ consistency: "linearizable", ...options }).catch(() => undefined);
-    if (listing === undefined || listing.joint || !listing.committed || this.#isStopped) return;
+    if (listing === undefined || !isSettled(listing) || this.#isStopped) return;
     if (!listing.members.some(({ id }) => id === memberId)) return;
     await this.#leftMark.remove();
     this.#hasLeftMark = false;

@@ -5,6 +5,7 @@ import { type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { PeerError } from "../transport/peer-error.ts";
 import type { CallPeerPort } from "../transport/peer-port-call.ts";
 import type { Clock } from "./clock.ts";
+import { isSettled } from "./membership.ts";
 import { type MemberListing, type ReplicaApi, ReplicaError } from "./replica-api.ts";
 
 const LEAVE_MAX_MS = 8_000;
@@ -73,7 +74,7 @@ class Departure {
     const deadlineMs = this.#deadlineMs;
     const listing = await api.listMembers({ deadlineMs, consistency: "linearizable", minRevision: 0n });
     // Even the last voter waits: the change may remove another leaving member, which waits for the result.
-    if (listing.joint || !listing.committed) return "another membership change is in progress";
+    if (!isSettled(listing)) return "another membership change is in progress";
     const { memberId, leaderId } = api.answerState();
     const others = listing.members.filter(({ id }) => id !== memberId);
     this.isRemoved = others.length === listing.members.length;
@@ -103,8 +104,8 @@ class Departure {
   }
 
   /**
-   * A leader can't remove itself, so it transfers leadership. A successor that gives leadership back is probably leaving,
-   * too. If no other voter is ready, this member leads until that successor has had time to leave.
+   * Transfers leadership, because a leader can't remove itself. If leadership comes back, the successor is probably leaving
+   * as well, so another voter is chosen. If there is none, the next transfer waits for `SUCCESSOR_LEAVES_MS`.
    */
   async #handOver({ members, progress }: MemberListing, self: MemberId): Promise<string> {
     if (this.#successors.size === 0) {

@@ -5,7 +5,7 @@ import { diskReason } from "../storage/io-error.ts";
 import { layoutOf } from "../storage/layout.ts";
 import type { FileSystem } from "../storage/machine.types.ts";
 
-/** Marks the data directory of a member that has requested its own removal, unlike one that somebody else has removed. */
+/** A file that records that the member has requested its own removal. Without this file, a removed member does not rejoin. */
 export class LeftMark {
   readonly #files: FileSystem;
   readonly #path: string;

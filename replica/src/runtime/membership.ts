@@ -3,7 +3,13 @@ import { membersOf } from "../raft/confchange/configuration.ts";
 import type { Status } from "../raft/status.ts";
 import { type ChangeRefusal, type Configuration, type MemberId, NO_MEMBER } from "../raft/types.ts";
 import { unreachableBy } from "./advertised-url.ts";
-import { type MemberKind, type MemberRecord, ReplicaError, type TargetMember } from "./replica-api.ts";
+import {
+  type MemberKind,
+  type MemberListing,
+  type MemberRecord,
+  ReplicaError,
+  type TargetMember,
+} from "./replica-api.ts";
 import type { Whereabouts } from "./whereabouts.ts";
 
 export function memberKind(configuration: Configuration, id: MemberId): MemberKind {
@@ -12,7 +18,12 @@ export function memberKind(configuration: Configuration, id: MemberId): MemberKi
   return "learner";
 }
 
-/** A member in a message: its name, by which people know it, and its id. */
+/** Whether no membership change is in progress. */
+export function isSettled({ joint, committed }: MemberListing): boolean {
+  return !joint && committed;
+}
+
+/** The name and the id of a member, for a message. Only the id if the member has no name. */
 export function describeMember(records: readonly MemberRecord[], id: MemberId): string {
   const name = records.find((record) => record.id === id)?.name ?? "";
   return name === "" ? formatId(id) : `${name} (${formatId(id)})`;

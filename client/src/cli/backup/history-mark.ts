@@ -11,8 +11,9 @@ export interface MarkedEntry extends BackupEntry {
 }
 
 /**
- * The last note before the change that made a revision. It never changes, so all backups of one history agree on it.
- * A note of the revision itself does not qualify: the store replaces it while no key changes.
+ * Identifies the history that led to a revision. The store notes from time to time which revision it has, and the mark is
+ * the last such note with a lower revision. All backups of one history have the same mark for a revision. The note with
+ * the revision itself is unsuitable, because an idle store keeps updating its time.
  */
 export function markOf(notes: readonly BackupTime[], revision: number): BackupTime | undefined {
   return notes.findLast((note) => note.revision < revision);
@@ -43,7 +44,7 @@ export class HistoryCheck {
   }
 }
 
-/** Only a person can tell which history is wanted. */
+/** Names the options that restore each history. The user must choose one. */
 function waysToRestore(earlier: BackupEntry, increment: BackupEntry): string {
   const time = new Date(earlier.timeMs).toISOString();
   const first = `To restore revision ${earlier.revision} of ${time}, add --without ${increment.name}`;

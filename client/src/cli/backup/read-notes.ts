@@ -19,7 +19,7 @@ export async function readNotes(
   return notes;
 }
 
-/** Empty for a section of another kind. */
+/** The notes in a section of times. Other sections have none. */
 export function notesIn({ kind, data }: { readonly kind: number; readonly data: Uint8Array }): BackupTime[] {
   return kind === sectionKinds.times ? decodeTimes(data) : [];
 }

@@ -1,6 +1,6 @@
 import type { BackupEntry } from "./targets/backup-name.ts";
 
-/** Whether the backups of a cluster lead to a revision. */
+/** Returns a function that tells whether a revision can be restored from these backups of one cluster. */
 export function restorable(entries: readonly BackupEntry[]): (revision: number) => boolean {
   const copies = entries.filter(({ afterRevision }) => afterRevision === 0);
   const increments = entries.filter(({ afterRevision }) => afterRevision > 0);

@@ -14,8 +14,8 @@ const markVariable = {
 };
 
 /**
- * The annotation that switches the container off. It runs again after each restart of its node, and would begin a second
- * cluster if the volume has lost its files.
+ * The annotation that switches the restore container off. The kubelet runs that container again after each restart of the
+ * node. If the volume has lost its files, the container would then create a second cluster.
  */
 export const endOfRestore = { [restoreAnnotation]: ended };
 
