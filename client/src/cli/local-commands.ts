@@ -1,14 +1,13 @@
+import { VOTERS_MAX } from "@rstore/proto/words/limits";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { durationMsFrom, example } from "./arguments.ts";
 import { type CliIo, CommandContext } from "./context.ts";
 import { CliError, exitCodes } from "./exit-codes.ts";
 
-const replicasMax = 9;
-
 function replicasFrom(text: string): number {
   const count = Number(text);
-  if (!/^\d+$/.test(text) || count < 1 || count > replicasMax) {
-    throw new InvalidArgumentError(`Give a number from 1 to ${replicasMax}.`);
+  if (!/^\d+$/.test(text) || count < 1 || count > VOTERS_MAX) {
+    throw new InvalidArgumentError(`Give a number from 1 to ${VOTERS_MAX}.`);
   }
   return count;
 }

@@ -1,4 +1,4 @@
-import { replicasMax } from "../api/v1alpha1/spec-schema.ts";
+import { VOTERS_MAX } from "@rstore/proto/words/limits";
 import { millisecondsFromTimestamp } from "../api/v1alpha1/timestamp.ts";
 import type { MemberId } from "../api/v1alpha1/types.ts";
 import { howToEnd } from "./budget.ts";
@@ -190,7 +190,7 @@ function noLastingCopy(view: View): Finding {
   const size = view.voters.length;
   const isGrowing = view.input.spec.replicas > size || view.learners.length > 0;
   const advice =
-    size < replicasMax
+    size < VOTERS_MAX
       ? `raise spec.replicas to ${size + 1}`
       : `set spec.replicas to ${size - 1}, and to ${size} again when the member has left`;
   const next = isGrowing ? "a new member gets the data first" : advice;

@@ -1,3 +1,4 @@
+import { VOTERS_MAX } from "@rstore/proto/words/limits";
 import { z } from "zod";
 import { accessSchema } from "./access-schema.ts";
 import { backupSchema, restoreSchema } from "./backup-schema.ts";
@@ -19,8 +20,6 @@ export const quantityRanges = {
   "limits.storeQuota": { least: "1Mi" },
   "limits.requestMax": { least: "4Ki", most: "64Mi" },
 } as const satisfies Readonly<Record<string, QuantityRange>>;
-
-export const replicasMax = 9;
 
 const claimPolicy = z.enum(["Retain", "Delete"]);
 
@@ -206,7 +205,7 @@ export const specSchema = z
       .number()
       .int()
       .min(1)
-      .max(replicasMax)
+      .max(VOTERS_MAX)
       .default(3)
       .describe(
         "Wanted voters. Three survive the loss of one, five of two; even numbers survive no more than the odd one below.",

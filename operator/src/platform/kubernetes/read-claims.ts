@@ -1,4 +1,4 @@
-import { replicasMax } from "../../api/v1alpha1/spec-schema.ts";
+import { VOTERS_MAX } from "@rstore/proto/words/limits";
 import type { KubeClient } from "../../kube/kube-client.ts";
 import type { V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import { claimRef, commonLabel, slotOfClaim } from "./names.ts";
@@ -23,7 +23,7 @@ export async function readClaims(
   const listed = await client.list<V1PersistentVolumeClaim>(kind, { namespace, labelSelector: commonLabel });
   const claims = bySlot(store, listed.items, slotOfClaim);
   const used = await pods;
-  const wanted = Array(hasCluster ? store.spec.replicas : replicasMax).keys();
+  const wanted = Array(hasCluster ? store.spec.replicas : VOTERS_MAX).keys();
   const unlabelled = [...new Set([...used.keys(), ...wanted])].filter((slot) => !claims.has(slot));
   await Promise.all(
     unlabelled.map(async (slot) => {
