@@ -56,8 +56,10 @@ function startedFrom(pid: string): Started | undefined {
     const text = readFileSync(`/proc/${pid}/stat`, "utf8");
     // The second field is the name in parentheses, which may contain any character.
     const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
-    // An orphan stays a zombie in a container whose first process does not collect it.
-    if (fields[0] === "Z") return undefined;
+    // An orphan stays a zombie in a container whose first process does not collect it. A process whose main thread has
+    // ended is shown as a zombie too, while its other threads run.
+    const [state, threads] = [fields[0], Number(fields[17])];
+    if (state === "Z" && threads <= 1) return undefined;
     return { parent: Number(fields[1]), group: Number(fields[2]), time: fields[19]! };
   } catch {
     return undefined;
