@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import * as http2 from "node:http2";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { DiagnosticsService } from "@rstore/proto/rstore/v1/diagnostics";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { freePort } from "@rstore/proto/testing/ports";
 import { expect, onTestFinished, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import { withMembershipClient } from "./membership-client.ts";
@@ -20,9 +21,9 @@ async function lateUrl(): Promise<string> {
     }),
   );
   onTestFinished(() => void peerPort.close());
-  const server = createServer().listen(0, "127.0.0.1");
+  const port = await freePort();
+  const server = createServer().listen(port, "127.0.0.1");
   await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
   server.once("connection", (socket) => {
     socket.destroy();
     server.close(() => peerPort.listen(port, "127.0.0.1"));

@@ -1,14 +1,15 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { ListMembersResponseSchema, MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason, ResponseHeaderSchema } from "@rstore/proto/rstore/v1/kv";
+import { freePort } from "@rstore/proto/testing/ports";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Client } from "./client.ts";
 import { connectWith } from "./connection.ts";
 import { Endpoints } from "./endpoints.ts";
 import { SlowRequests } from "./slow-requests.ts";
 import { StoreClient } from "./store-client.ts";
-import { clientOf, closedUrl, failure, replica } from "./testing/client-harness.ts";
-import { type FakeHooks, type FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
+import { clientOf, closedUrl, ends, failure, replica } from "./testing/client-harness.ts";
+import { type FakeHooks, FakeReplica, operationError, wireError } from "./testing/fake-replica.ts";
 import type { Channel, ReplicaConnection, RequestOptions } from "./transport.ts";
 
 const patient = { timeoutMs: 600_000, readAttemptTimeoutMs: 600_000 };
@@ -96,11 +97,13 @@ describe("a follower that got a request before the leader was connected", () => 
       if (--questions === 0) asked.resolve(undefined);
       return { header: leader.header() };
     };
-    const leader: FakeReplica = await replica({ cluster: { listMembers } });
+    const port = await freePort();
+    const leader: FakeReplica = await new FakeReplica(undefined, { cluster: { listMembers } }).start(port);
+    ends.push(() => leader.stop());
     leader.store.hasSessions = true;
     await leader.stop();
     const wait = async () => {
-      await leader.start(Number(new URL(leader.url).port));
+      await leader.start(port);
       return asked.promise;
     };
     const range = () => wait().then(() => ({ header: follower.header(), count: 7n }));

@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterService, MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { freePort } from "@rstore/proto/testing/ports";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { ReplicaEvents } from "./events.ts";
 import { createLogger } from "./log.ts";
@@ -28,14 +28,6 @@ beforeEach(() => {
   path = mkdtempSync(join(tmpdir(), "rstore-server-"));
 });
 afterEach(() => rmSync(path, { recursive: true, force: true }));
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 test("during the recovery of the disk the replica is alive, and reports why it is not ready (C4)", async () => {
   const [client, peer, metrics] = [await freePort(), await freePort(), await freePort()];

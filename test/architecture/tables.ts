@@ -69,6 +69,7 @@ export const folders: readonly Folder[] = [
   // Which disk founds a new cluster, for the command line and the operator.
   { name: "proto/src/backup/recovery-plan.ts", imports: [], pure: true },
   { name: "proto/testing", imports: ["proto/src/http2", "proto/testing/seeded-random.ts"] },
+  { name: "proto/testing/ports.ts", imports: [] },
   { name: "proto/testing/seeded-random.ts", imports: [], pure: true },
   { name: "proto/testing/test-authority.ts", imports: ["proto/src/certificates"] },
   { name: "proto/scripts", imports: [] },
@@ -270,7 +271,12 @@ export const folders: readonly Folder[] = [
   // The tests open real members.
   {
     name: "replica/src/etcd/snapshot/testing",
-    imports: ["replica/src/etcd/snapshot", "replica/src/rpc", "replica/src/runtime"],
+    imports: [
+      "proto/testing/ports.ts",
+      "replica/src/etcd/snapshot",
+      "replica/src/rpc",
+      "replica/src/runtime",
+    ],
     types: ["replica/src/apply"],
   },
   {
@@ -341,9 +347,12 @@ export const folders: readonly Folder[] = [
   // Loaded only when it is needed.
   {
     name: "client/src/cli/local-commands.ts",
-    imports: ["client/src/cli", "operator/src/local.ts"],
+    imports: ["client/src/cli", "operator/src/local.ts", "proto/src/words/limits.ts"],
   },
-  { name: "client/src/testing", imports: ["client/src", "client/src/cli", "proto/src/backup", ...contract] },
+  {
+    name: "client/src/testing",
+    imports: ["client/src", "client/src/cli", "proto/src/backup", "proto/testing/ports.ts", ...contract],
+  },
   { name: "client/scripts", imports: ["replica/src/console/assets.ts"] },
   { name: "client/bench", imports: ["client/src", "client/src/testing", ...contract] },
 
@@ -354,10 +363,10 @@ export const folders: readonly Folder[] = [
     name: "operator/src/certificates",
     imports: ["proto/src/certificates", "proto/src/program", "proto/src/words"],
   },
-  { name: "operator/src/api", imports: [] },
+  { name: "operator/src/api", imports: ["proto/src/words/limits.ts"] },
   {
     name: "operator/src/plan",
-    imports: ["operator/src/api", "proto/src/backup/recovery-plan.ts"],
+    imports: ["operator/src/api", "proto/src/backup/recovery-plan.ts", "proto/src/words/limits.ts"],
     pure: true,
   },
   { name: "operator/testing", imports: ["operator/src", "proto"] },
@@ -485,7 +494,9 @@ export const folders: readonly Folder[] = [
       "operator/src/platform/process",
       "operator/testing",
       "proto/src",
+      "proto/testing/is-running.ts",
       "proto/testing/own-packages.ts",
+      "proto/testing/ports.ts",
       "proto/testing/seeded-random.ts",
       "proto/testing/skips.ts",
       "proto/testing/test-authority.ts",

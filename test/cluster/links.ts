@@ -2,7 +2,7 @@ import { readdirSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { Writable } from "node:stream";
-import { freePort } from "./ports.ts";
+import { freePort } from "@rstore/proto/testing/ports";
 
 /** Passes the bytes and the end of a connection on to `socket` after a delay. */
 function delayed(socket: Socket, delayMs: number): Writable {

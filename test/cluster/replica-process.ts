@@ -6,9 +6,9 @@ import { fileURLToPath } from "node:url";
 import type { Client } from "@connectrpc/connect";
 import type { StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
 import type { GetIdentityResponse, MembershipService } from "@rstore/proto/rstore/v1/membership";
+import { freePort } from "@rstore/proto/testing/ports";
 import { exitCodes } from "@rstore/replica/internal/errors";
 import { eventually } from "./eventually.ts";
-import { freePort } from "./ports.ts";
 import { forgetProcess, watchProcess } from "./reaper.ts";
 import { type CallerCertificate, maintenanceAt, membershipAt } from "./services.ts";
 

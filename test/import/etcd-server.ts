@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { createClient, type Transport } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { Auth, KV, Lease } from "@rstore/proto/etcd/rpc";
+import { freePort } from "@rstore/proto/testing/ports";
 import { eventually } from "../cluster/eventually.ts";
-import { freePort } from "../cluster/ports.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 
 const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };

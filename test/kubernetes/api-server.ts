@@ -3,8 +3,8 @@ import { generateKeyPairSync } from "node:crypto";
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { Agent, get } from "node:https";
 import { join } from "node:path";
+import { freePort } from "@rstore/proto/testing/ports";
 import { eventually } from "../cluster/eventually.ts";
-import { freePort } from "../cluster/ports.ts";
 import { scratchDirectory, watchProcess } from "../cluster/reaper.ts";
 
 /** A Kubernetes API server with etcd, without nodes and controllers. */

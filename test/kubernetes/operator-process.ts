@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createWriteStream } from "node:fs";
+import { freePort } from "@rstore/proto/testing/ports";
 import { eventually } from "../cluster/eventually.ts";
-import { freePort } from "../cluster/ports.ts";
 import { forgetProcess, watchProcess } from "../cluster/reaper.ts";
 import { cleanEnvironment } from "../cluster/replica-process.ts";
 

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createWriteStream, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { freePort } from "@rstore/proto/testing/ports";
 import { stringify } from "yaml";
 import { eventually } from "../cluster/eventually.ts";
-import { freePort } from "../cluster/ports.ts";
 import { removeScratch, scratchDirectory, watchProcess } from "../cluster/reaper.ts";
 
 export interface Series {

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
+import { isRunning } from "@rstore/proto/testing/is-running";
 import { announced } from "@rstore/proto/testing/skips";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
@@ -34,14 +35,6 @@ class Running {
     const { child } = this;
     await eventually(`"${text}"`, () => this.stdout.includes(text) || child.exitCode !== null);
     expect(this.stdout, this.stderr).toContain(text);
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
   }
 }
 
@@ -170,7 +163,7 @@ describe("the command line with real replicas", () => {
     await holder.prints("locks/b/");
     const lease = /locks\/b\/(\w+)/.exec(holder.stdout)![1]!;
     const innerPid = Number(/inner (\d+)/.exec(holder.stdout)![1]);
-    onTestFinished(() => void (isAlive(innerPid) && process.kill(innerPid, "SIGKILL")));
+    onTestFinished(() => void (isRunning(innerPid) && process.kill(innerPid, "SIGKILL")));
     await rstore(["lease", "revoke", lease]);
     expect(await holder.code).toBe(7);
     // The renewal of the lease, or the check of the key, notices it first.
@@ -178,7 +171,7 @@ describe("the command line with real replicas", () => {
     // The outer shell has ended at SIGTERM, and the inner one was not killed with it.
     if (process.platform === "linux")
       expect(holder.stderr).toMatch(new RegExp(`waiting for processes that sh has started: .*${innerPid}`));
-    await eventually("the inner shell has ended", () => !isAlive(innerPid));
+    await eventually("the inner shell has ended", () => !isRunning(innerPid));
   });
 
   it.skipIf(announced(process.platform !== "linux" && "it needs Linux"))(
@@ -189,7 +182,7 @@ describe("the command line with real replicas", () => {
       const holder = start(["lock", "locks/c", "--", "sh", "-c", `sh -c '${inner}'; :`]);
       await holder.prints("inner ");
       const pid = Number(/inner (\d+)/.exec(holder.stdout)![1]);
-      onTestFinished(() => void (isAlive(pid) && process.kill(pid, "SIGKILL")));
+      onTestFinished(() => void (isRunning(pid) && process.kill(pid, "SIGKILL")));
       holder.child.kill("SIGTERM");
       await eventually("the holder waits", () => holder.stderr.includes("waiting for processes that sh"));
       expect(await start(["lock", "locks/c", "--wait", "0", "--", "true"]).code).toBe(4);

@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { announced } from "@rstore/proto/testing/skips";
+import { isRunning } from "@rstore/proto/testing/is-running";
+import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ChildCommand } from "./child-command.ts";
 
@@ -15,14 +16,6 @@ const io = {
   env: process.env,
   cwd: "/",
 };
-
-function isRunning(pid: number): boolean {
-  try {
-    return !/\) Z/.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
-  } catch {
-    return false;
-  }
-}
 
 test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([true, false])(
   "what a command has started ends with it (on a terminal: %s)",
@@ -50,11 +43,14 @@ test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   },
 );
 
-/** Starts a script that has a background job, and then runs `last`. */
-async function startWithJob(last: string): Promise<{ child: ChildCommand; job: number }> {
+/** Starts a script that has `program` as a background job, and then runs `last`. */
+async function startWithJob(
+  last: string,
+  program = "sleep 600",
+): Promise<{ child: ChildCommand; job: number }> {
   const folder = mkdtempSync(join(tmpdir(), "rstore-child-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const script = `cd '${folder}'; sh -c 'echo $$ > job; exec sleep 600' & ${last}`;
+  const script = `cd '${folder}'; sh -c 'echo $$ > job; exec ${program}' & ${last}`;
   const child = new ChildCommand(io, ["sh", "-c", script], { env: {} });
   const job = await vi.waitFor(() => {
     const pid = Number(readFileSync(join(folder, "job"), "utf8"));
@@ -64,6 +60,23 @@ async function startWithJob(last: string): Promise<{ child: ChildCommand; job: n
   onTestFinished(() => void (isRunning(job) && process.kill(job, "SIGKILL")));
   return { child, job };
 }
+
+test.skipIf(announced(process.platform === "linux" ? missingProgram("python3") : "it needs Linux"))(
+  "a program whose main thread has ended runs until its last thread ends",
+  async () => {
+    terminal.isThere = false;
+    const program = [
+      "import ctypes, threading, time",
+      "threading.Thread(target=time.sleep, args=[600]).start()",
+      "ctypes.CDLL(None).pthread_exit(0)",
+    ].join("; ");
+    const { child, job } = await startWithJob("exit 0", `python3 -c "${program}"`);
+    await child.exitCode;
+    const status = () => readFileSync(`/proc/${job}/status`, "utf8");
+    await expect.poll(status, { timeout: 60_000 }).toContain("zombie");
+    expect(child.findRest()).toEqual([job]);
+  },
+);
 
 test("a command that ends by itself may leave a daemon", async () => {
   terminal.isThere = false;

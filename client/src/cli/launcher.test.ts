@@ -6,6 +6,8 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isRunning } from "@rstore/proto/testing/is-running";
+import { freePorts } from "@rstore/proto/testing/ports";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
@@ -74,14 +76,6 @@ async function blockedOnDirectory<T>(start: (folder: string) => T): Promise<T> {
   return program;
 }
 
-function isAlive(pid: number): boolean {
-  try {
-    return !readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z ");
-  } catch {
-    return false;
-  }
-}
-
 /** No process listens on this port, even if a cluster runs on the default port of this machine. */
 const nowhere = ["--endpoints", "http://127.0.0.1:1"];
 /**
@@ -119,7 +113,7 @@ describe.each([
     const inner = childrenOf(stopped.child.pid!);
     stopped.child.kill("SIGTERM");
     expect(await stopped.ended).toEqual({ code: null, signal: "SIGTERM" });
-    expect(inner.filter(isAlive)).toEqual([]);
+    expect(inner.filter(isRunning)).toEqual([]);
   });
 
   test("the replica's program ends with the command for which it works on a data directory", async () => {
@@ -127,7 +121,7 @@ describe.each([
     const programs = descendantsOf(child.pid!);
     expect(programs).not.toEqual([]);
     child.kill("SIGTERM");
-    await expect.poll(() => programs.filter(isAlive), { timeout: 10_000 }).toEqual([]);
+    await expect.poll(() => programs.filter(isRunning), { timeout: 10_000 }).toEqual([]);
   });
 });
 
@@ -178,7 +172,7 @@ test("on an older Node, the command line ends when its launcher is killed", asyn
   await expect.poll(() => childrenOf(child.pid!).length, { timeout: 10_000 }).toBe(1);
   const [inner] = childrenOf(child.pid!);
   child.kill("SIGKILL");
-  await expect.poll(() => isAlive(inner!), { timeout: 10_000 }).toBe(false);
+  await expect.poll(() => isRunning(inner!), { timeout: 10_000 }).toBe(false);
 });
 
 const corePattern = "/proc/sys/kernel/core_pattern";
@@ -222,19 +216,19 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
     folder = mkdtempSync(join(tmpdir(), "rstore-launcher-"));
   });
   afterEach(() => {
-    for (const pid of replicas.splice(0)) if (isAlive(pid)) process.kill(pid, "SIGKILL");
+    for (const pid of replicas.splice(0)) if (isRunning(pid)) process.kill(pid, "SIGKILL");
     rmSync(folder, { recursive: true, maxRetries: 20, retryDelay: 50 });
   });
 
-  function launchReplica(ports: readonly number[]): Launched {
+  function launchReplica(firstPort: number): Launched {
     const listen = ["--client-listen", "--peer-listen", "--metrics-listen"];
-    const flags = listen.flatMap((flag, i) => [flag, `127.0.0.1:${ports[i]}`]);
+    const flags = listen.flatMap((flag, i) => [flag, `127.0.0.1:${firstPort + i}`]);
     const settings = ["--data-dir", join(folder, "data"), "--reserve-bytes", "1MiB", "--log-format", "json"];
     return launchProgram(replica, true, [...flags, ...settings]);
   }
 
-  async function start(ports: readonly number[]): Promise<{ readonly launched: Launched; inner: number }> {
-    const launched = launchReplica(ports);
+  async function start(firstPort: number): Promise<{ readonly launched: Launched; inner: number }> {
+    const launched = launchReplica(firstPort);
     await expect.poll(() => launched.output, { timeout: 60_000 }).toContain("replica.started");
     const [inner] = childrenOf(launched.child.pid!);
     replicas.push(inner!);
@@ -242,11 +236,11 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
   }
 
   test("ends when its launcher is killed, and can start again on the same directory and ports", async () => {
-    const ports = await freePorts(3);
-    const first = await start(ports);
+    const firstPort = await freePorts(3);
+    const first = await start(firstPort);
     first.launched.child.kill("SIGKILL");
-    await expect.poll(() => isAlive(first.inner), { timeout: 10_000 }).toBe(false);
-    const second = await start(ports);
+    await expect.poll(() => isRunning(first.inner), { timeout: 10_000 }).toBe(false);
+    const second = await start(firstPort);
     process.kill(second.inner, "SIGKILL");
     expect(await second.launched.ended).toEqual({ code: null, signal: "SIGKILL" });
   });
@@ -265,17 +259,9 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
     const inner = Number.parseInt(launched.output, 10);
     replicas.push(inner);
     // With `--import` the replica loads its sources instead of the bundle, and may notice the end only afterwards.
-    await expect.poll(() => isAlive(inner), { timeout: 60_000 }).toBe(false);
+    await expect.poll(() => isRunning(inner), { timeout: 60_000 }).toBe(false);
   });
 });
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return ports;
-}
 
 test.each([
   ["a Node that runs TypeScript", false],

@@ -1,4 +1,5 @@
 import { setTimeout as timer } from "node:timers/promises";
+import { freePort } from "@rstore/proto/testing/ports";
 import { afterEach, expect } from "vitest";
 import { Client } from "../client.ts";
 import type { ClientOptions } from "../client-options.ts";
@@ -52,7 +53,5 @@ export async function failure(promise: Promise<unknown>): Promise<RstoreError> {
 
 /** A URL with a port on which no process listens. */
 export async function closedUrl(): Promise<string> {
-  const fake = await new FakeReplica().start();
-  await fake.stop();
-  return fake.url;
+  return `http://127.0.0.1:${await freePort()}`;
 }

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chownSync, closeSync, globSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { freePort } from "../../cluster/ports.ts";
+import { freePort } from "@rstore/proto/testing/ports";
 import { processesOf } from "../../cluster/processes-of.ts";
 import { removeScratch, scratchDirectory } from "../../cluster/reaper.ts";
 

@@ -15,8 +15,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Ports that no program listens on. */
-/** Above those that other tests take (test/cluster/ports.ts), and below those of outgoing connections. */
+/** Above those that other tests take (proto/testing/ports.ts), and below those of outgoing connections. */
 const ports = { clientPort: 32_401, peerPort: 32_411, metricsPort: 32_421 };
 
 function open(asked: AskedSettings) {

@@ -1,8 +1,8 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:net";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { freePort } from "@rstore/proto/testing/ports";
 
 type ProgramName = "etcd" | "etcdctl" | "etcdutl";
 
@@ -53,13 +53,4 @@ async function readiness(child: ChildProcess): Promise<void> {
     }
   }
   throw new Error(`etcd ended:\n${log.join("\n")}`);
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as { port: number };
-  server.close();
-  await once(server, "close");
-  return port;
 }
