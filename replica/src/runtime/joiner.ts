@@ -115,7 +115,9 @@ export class Joiner {
   async leave(): Promise<void> {
     this.stop();
     const { memberId } = this.#parts.api.identity();
-    if (await leaveCluster(this.#parts)) this.#leftMark.write(memberId);
+    // A member leaves even if its disk refuses the mark. The last attempt to write it reports the error.
+    const record = (mayLeave: boolean) => this.#leftMark.set(memberId, mayLeave).catch(() => {});
+    await this.#leftMark.set(memberId, await leaveCluster({ ...this.#parts, record }));
   }
 
   async #ask(): Promise<void> {

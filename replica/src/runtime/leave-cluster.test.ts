@@ -33,6 +33,7 @@ test.each([
     call: () => Promise.reject(new PeerError("misdirected", refusal)),
     clock,
     log: { record } as unknown as Logger,
+    record: async () => {},
   });
   await clock.idle(10_000);
   expect(await leaving).toBe(false);
@@ -65,6 +66,7 @@ test("a leader whose successor leaves too and gives leadership back chooses anot
     call: remove as unknown as CallPeerPort,
     clock,
     log: { record: vi.fn() } as unknown as Logger,
+    record: async () => {},
   });
   await clock.settle();
   await clock.idle(10_000);
@@ -73,7 +75,12 @@ test("a leader whose successor leaves too and gives leadership back chooses anot
 });
 
 /** Lets member 1 of the voters 1 and 2 leave. `why` is the reason that it logs for its failure. */
-async function leave(api: object, listing: object = {}, call = async (): Promise<void> => {}) {
+async function leave(
+  api: object,
+  listing: object = {},
+  call = async (): Promise<void> => {},
+  mark = async (_mayLeave: boolean): Promise<void> => {},
+) {
   const clock = new ManualClock();
   const record = vi.fn();
   const members = [1n, 2n].map((id) => ({ id, kind: "voter", peerUrl: `http://${id}.example` }));
@@ -88,6 +95,7 @@ async function leave(api: object, listing: object = {}, call = async (): Promise
     call: call as unknown as CallPeerPort,
     clock,
     log: { record } as unknown as Logger,
+    record: mark,
   });
   await clock.settle();
   await clock.idle(10_000);
@@ -104,6 +112,15 @@ test("a request without an answer may remove the member, although the leader ref
     .fn(() => Promise.reject(new PeerError("misdirected", refusal)))
     .mockRejectedValueOnce(new PeerError("unreachable", "the connection broke before the answer"));
   expect(await leave({}, {}, call)).toEqual({ mayHaveLeft: true, why: refusal });
+});
+
+test("a request is recorded before it is sent, and the record is withdrawn after a refusal", async () => {
+  const steps: (boolean | "request")[] = [];
+  const call = async () => {
+    if (steps.push("request") === 2) throw new PeerError("misdirected", refusal);
+  };
+  await leave({}, {}, call, async (mayLeave) => void steps.push(mayLeave));
+  expect(steps.slice(0, 6)).toEqual([true, "request", false, true, "request", true]);
 });
 
 test("a request without an answer can't remove the member once another change is complete", async () => {

@@ -20,6 +20,8 @@ interface LeavingParts {
   readonly call: CallPeerPort;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Stores whether a request may remove this member, in case the process is killed. Never rejects. */
+  readonly record: (mayLeave: boolean) => Promise<void>;
 }
 
 /**
@@ -41,6 +43,7 @@ export async function leaveCluster(parts: LeavingParts): Promise<boolean> {
       if (hasTime || why === "") why = error instanceof Error ? error.message : `${error}`;
       if (error instanceof ReplicaError && error.reason === "quorum-at-risk") break;
     }
+    await parts.record(departure.mayHaveLeft);
     await new Promise<void>((resolve) => {
       clock.after(RETRY_MS, resolve);
     });
@@ -70,7 +73,7 @@ class Departure {
 
   /** Returns why the member is not removed yet, or "" if it is. */
   async attempt(): Promise<string> {
-    const { api, call } = this.#parts;
+    const { api, call, record } = this.#parts;
     const deadlineMs = this.#deadlineMs;
     const listing = await api.listMembers({ deadlineMs, consistency: "linearizable", minRevision: 0n });
     // Even the last voter waits: the change may remove another leaving member, which waits for the result.
@@ -92,6 +95,7 @@ class Departure {
     }));
     this.#expectedIndex = listing.configurationIndex;
     const request = { expectedConfigurationIndex: this.#expectedIndex, members };
+    await record(true);
     try {
       await call(leader.peerUrl, MembershipService.method.changeMembership, request, LEAVE_MAX_MS);
     } catch (error) {

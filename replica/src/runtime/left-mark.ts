@@ -9,16 +9,23 @@ import type { FileSystem } from "../storage/machine.types.ts";
 export class LeftMark {
   readonly #files: FileSystem;
   readonly #path: string;
+  #wasWrittenHere = false;
 
   constructor(files: FileSystem, directory: string) {
     this.#files = files;
     this.#path = layoutOf(directory).leftMark;
   }
 
-  /** Throws a FatalError if the disk refuses the mark. */
-  write(member: MemberId): void {
+  /**
+   * Writes or removes the mark. The mark of an earlier process stays, because its request may still take effect. Throws a
+   * FatalError if the disk refuses the mark.
+   */
+  async set(member: MemberId, mayLeave: boolean): Promise<void> {
+    if (!mayLeave) return this.#wasWrittenHere ? this.remove() : undefined;
     try {
+      if (await this.names(member)) return;
       this.#files.writeFileDurably(this.#path, formatId(member));
+      this.#wasWrittenHere = true;
     } catch (cause) {
       const message = `the member has asked to leave its cluster, but can't record that (${(cause as Error).message}): once it is removed, it joins again only after "rstore reset --peer-url URL"`;
       throw new FatalError(diskReason(cause) ?? "diskFailed", message, { cause });
