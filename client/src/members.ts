@@ -26,7 +26,7 @@ const roleFromWire: Readonly<Record<WireRole, Role>> = {
 };
 
 function byName(a: WireMember, b: WireMember): number {
-  return a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1);
+  return a.name.localeCompare(b.name, "en", { numeric: true }) || (a.id < b.id ? -1 : 1);
 }
 
 /** Members are sorted by name. */
