@@ -96,6 +96,23 @@ describe("keys", () => {
     expect(await hint("get", "--all", "a")).toBe("(add --help for the usage)");
   });
 
+  test.each([
+    ["watch a --revision 1", "--from"],
+    ["watch a --rev=1", "--from"],
+    ["get a --rev 1", "--revision"],
+    ["del a --revision 1", "--if-revision"],
+    ["member list -w json", "--output"],
+    ["status --cacert ca.crt", "--ca-file"],
+    ["endpoint health", "status, health or hash"],
+  ])("the error for %s suggests %s", async (line, suggestion) => {
+    const { stderr } = await rstore(at(...line.split(" ")));
+    expect(stderr.split("\n")[1]).toBe(`(Did you mean ${suggestion}?)`);
+  });
+
+  test("an option of etcdctl gets no hint from a command that has no such option", async () => {
+    expect((await rstore(at("get", "a", "--prev-kv"))).stderr).not.toContain("--previous");
+  });
+
   test("a person who lists a range without an end learns of --prefix", async () => {
     for (const key of ["a/1", "a/2", "b"]) await rstore(at("put", key, "1"));
     const notice = async (options: Parameters<typeof rstore>[1], ...argv: string[]) =>

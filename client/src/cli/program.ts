@@ -12,14 +12,7 @@ import { type CliIo, defaultEndpoint } from "./context.ts";
 import { addCopyCommands } from "./copy-commands.ts";
 import { addDebugCommand } from "./debug-command.ts";
 import { adviceFrom, CliError, exitCodeFrom, exitCodes, messageFrom } from "./exit-codes.ts";
-import {
-  hintDashedValue,
-  hintEtcdFlag,
-  hintPrefix,
-  hintRange,
-  hintRestoreFlag,
-  hintUnknownCommand,
-} from "./hint-unknown.ts";
+import { addHints } from "./hint-unknown.ts";
 import { addHoldCommands } from "./hold-commands.ts";
 import { addKvCommands } from "./kv-commands.ts";
 import { addLeaseCommands } from "./lease-commands.ts";
@@ -113,24 +106,6 @@ The JSON output of every command: docs/reference/cli.md in the repository of rst
   visit(program);
   addHints(program);
   return program;
-}
-
-function addHints(program: Command): void {
-  hintAfterErrors(program, hintUnknownCommand);
-  const hints = {
-    put: hintDashedValue,
-    get: hintRange,
-    range: hintPrefix,
-    import: hintEtcdFlag,
-    restore: hintRestoreFlag,
-  };
-  for (const [name, hint] of Object.entries(hints)) {
-    hintAfterErrors(program.commands.find((command) => command.name() === name)!, hint);
-  }
-}
-
-function hintAfterErrors(command: Command, withHint: (message: string) => string): void {
-  command.configureOutput({ outputError: (message, write) => write(withHint(message)) });
 }
 
 /** Runs a command line and returns its exit code. */
