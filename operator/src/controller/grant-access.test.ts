@@ -76,6 +76,7 @@ async function grant(
     generation = 1,
     isOld = false,
     clusterVersion = 3,
+    address = server.address,
   } = {},
 ) {
   const slots = [{ index: 0, report: { kind: "member", memberId: "a", clusterId: "c1" } }];
@@ -83,7 +84,7 @@ async function grant(
   const input = { slots, configuration, status, generation, deleting: false } as unknown as PlanInput;
   const observation = {
     input,
-    addresses: new Map([[0, server.address]]),
+    addresses: new Map([[0, address]]),
     clusterVersion: isOld ? undefined : clusterVersion,
   };
   const log = { record: () => {} } as unknown as AccessParts["log"];
@@ -182,6 +183,15 @@ it("reports no progress when a later check of applied rights fails", async () =>
   await grant(0);
   failure = new Error("no leader");
   expect(await grant(61)).toEqual([]);
+});
+
+it("waits four minutes for replicas that may not trust a new authority yet", async () => {
+  const none = { cert: "", key: "" };
+  const address = { ...server.address, tls: { ...none, ca: "", isRequired: true, fallback: none } };
+  await grant(0, { address });
+  const message = expect.stringContaining("which may not trust the new authority yet");
+  expect(await grant(239, { address })).toMatchObject([{ reason: "GrantingAccess", message }]);
+  expect(await grant(240, { address })).toMatchObject([{ reason: "AccessNotGranted" }]);
 });
 
 it("reports a failure as progress, after half a minute as trouble, and goes on with the rest", async () => {

@@ -23,6 +23,8 @@ const checkEveryMs = 60_000;
  * for a moment.
  */
 const patienceMs = 30_000;
+/** Replaces `patienceMs` while the authority changes. Pods may refuse a restarted operator until they have the new files. */
+const newAuthorityPatienceMs = 240_000;
 const shownKeyMaxCharacters = 64;
 const clusterVersionWithUsers = 3;
 
@@ -72,7 +74,8 @@ export async function grantAccess(parts: AccessParts, memory: StoreMemory): Prom
   const isApplied = before?.isApplied === true || (!mustWait && problems.length === 0);
   const checkedMs = mustWait ? Number.NEGATIVE_INFINITY : nowMs;
   memory.access = { generation, checkedMs, isApplied, problems: since };
-  const lasting = problems.filter((problem) => nowMs - since.get(problem)! >= patienceMs);
+  const waitMs = address.tls?.fallback === undefined ? patienceMs : newAuthorityPatienceMs;
+  const lasting = problems.filter((problem) => nowMs - since.get(problem)! >= waitMs);
   const pending = isApplied || problems.length === 0 ? [] : [progressFrom(problems)];
   const findings = lasting.length === 0 ? pending : [troubleFrom(lasting)];
   if (isHeldOpen) findings.unshift(openWhileHeld);

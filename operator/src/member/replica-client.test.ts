@@ -15,22 +15,37 @@ afterAll(() => {
 
 const host = "demo-0.demo-peers.shop.svc";
 
-/** Asks a member whose certificate `issuer` has made for its identity. */
-async function askMember(
-  issuer: TestAuthority,
-  request: Parameters<TestAuthority["issue"]>[1] = {},
-): Promise<bigint> {
+type Request = Parameters<TestAuthority["issue"]>[1];
+
+/** Starts a member with a certificate of `issuer`. It accepts only callers of `authority`. Returns its URL. */
+async function startMember(issuer: TestAuthority, request: Request = {}): Promise<string> {
   const adapter = connectNodeAdapter({
-    routes: (router) => router.service(MembershipService, { getIdentity: () => ({ memberId: 7n }) }),
+    routes: (router) =>
+      router.service(MembershipService, { getIdentity: () => ({ memberId: 7n }), bootstrap: () => ({}) }),
   });
-  const server = createServer(await issuer.issue("member", { hosts: [host], ...request }), adapter);
+  const { cert, key } = await issuer.issue("member", { hosts: [host], ...request });
+  const server = createServer({ cert, key, ca: authority.cert, requestCert: true }, adapter);
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Asks a member whose certificate `issuer` has made for its identity. */
+async function askMember(issuer: TestAuthority, request?: Request): Promise<bigint> {
+  const url = await startMember(issuer, request);
   const { cert, key } = await authority.issue("operator");
   const tls = { ca: authority.cert, cert, key, host, isRequired: true };
   return (await new ReplicaClient({ clientUrl: url, peerUrl: url, tls }).identity()).memberId;
 }
+
+it("uses the fallback certificate for questions, and never for changes", async () => {
+  const url = await startMember(authority);
+  const [{ cert, key }, fallback] = await Promise.all([foreign.issue("operator"), authority.issue("member")]);
+  const tls = { ca: authority.cert, cert, key, host, isRequired: true, fallback };
+  const replica = new ReplicaClient({ clientUrl: url, peerUrl: url, tls });
+  expect((await replica.identity()).memberId).toBe(7n);
+  await expect(replica.bootstrap(1n, 7n)).rejects.toThrow("Bootstrap of");
+});
 
 describe("with NODE_TLS_REJECT_UNAUTHORIZED=0 the operator", () => {
   beforeEach(() => {

@@ -34,6 +34,8 @@ export interface CallerTls {
   readonly isRequired: boolean;
   /** The host in the replica's certificate, if the URLs contain an address that is not. */
   readonly host?: string | undefined;
+  /** A member's certificate, for questions to a replica that refuses the administrator's. It permits no changes. */
+  readonly fallback?: { readonly cert: string; readonly key: string };
 }
 
 export interface TargetMember {
@@ -69,25 +71,25 @@ export class ReplicaClient {
 
   /** The identity on the replica's disk. */
   identity(): Promise<GetIdentityResponse> {
-    return this.#call("GetIdentity", async () =>
-      (await this.#membership(this.#askTimeoutMs)).getIdentity({}),
+    return this.#ask("GetIdentity", async (replica) =>
+      (await replica.#membership(this.#askTimeoutMs)).getIdentity({}),
     );
   }
 
   status(): Promise<StatusResponse> {
-    return this.#call("Status", async () => (await this.#client(MaintenanceService)).status({}));
+    return this.#ask("Status", async (replica) => (await replica.#client(MaintenanceService)).status({}));
   }
 
   /** Linearizable. The leader adds the progress of each member. */
   listMembers(): Promise<ListMembersResponse> {
     const consistency = Consistency.LINEARIZABLE;
-    return this.#call("ListMembers", async () => {
+    return this.#ask("ListMembers", async (replica) => {
       try {
-        return await (await this.#client(ClusterService)).listMembers({ consistency });
+        return await (await replica.#client(ClusterService)).listMembers({ consistency });
       } catch (error) {
         // The peer port of 0.1.0 does not answer this. Its client port never has TLS.
         if (ConnectError.from(error).code !== Code.Unimplemented) throw error;
-        return this.#clientPort(ClusterService).listMembers({ consistency });
+        return replica.#clientPort(ClusterService).listMembers({ consistency });
       }
     });
   }
@@ -165,11 +167,27 @@ export class ReplicaClient {
     return connect(service, clientUrl, { tls, timeoutMs: this.#askTimeoutMs });
   }
 
+  /** A question that members may ask too. A refused certificate can look like any broken connection. */
+  #ask<T>(method: string, question: (replica: ReplicaClient) => Promise<T>): Promise<T> {
+    const { tls } = this.#address;
+    return this.#call(method, async () => {
+      try {
+        return await question(this);
+      } catch (error) {
+        if (tls?.fallback === undefined || ConnectError.from(error).code === Code.DeadlineExceeded)
+          throw error;
+        return question(new ReplicaClient({ ...this.#address, tls: { ...tls, ...tls.fallback } }));
+      }
+    });
+  }
+
   async #call<T>(method: string, call: () => Promise<T>): Promise<T> {
     try {
       return await call();
     } catch (error) {
-      throw replicaCallError(error, `${method} of ${this.#address.peerUrl}`);
+      const { peerUrl, tls } = this.#address;
+      const note = tls?.fallback === undefined ? "" : ", which may not trust the new authority yet";
+      throw replicaCallError(error, `${method} of ${peerUrl}${note}`);
     }
   }
 }

@@ -76,7 +76,7 @@ it("goes over to a new authority in steps, each after all members have confirmed
   const both = old + read("demo-authority", "tls.crt");
   expect(read("demo-member-tls", "ca.crt")).toBe(both);
   expect(await keep(2, second)).toEqual(second);
-  expect(second).toEqual({ administrator: { ...first.administrator, ca: both }, isChanging: true });
+  expect(second).toMatchObject({ administrator: { ...first.administrator, ca: both }, isChanging: true });
   expect(certificateOf("demo-member-tls").serialNumber).toBe(serialNumber);
 
   isConfirmed = true;
@@ -92,6 +92,17 @@ it("goes over to a new authority in steps, each after all members have confirmed
   const last = await keep(5, third);
   expect(last.isChanging).toBe(false);
   expect(read("demo-member-tls", "ca.crt")).toBe(read("demo-authority", "tls.crt"));
+});
+
+it("gives a restarted operator the members' certificate as a fallback until they trust the new authority", async () => {
+  await keep(0);
+  client.objects.delete("Secret shop/demo-authority");
+  isConfirmed = false;
+  const restarted = await keep(1);
+  const [cert, key] = [read("demo-member-tls", "tls.crt"), read("demo-member-tls", "tls.key")];
+  expect(restarted.administrator.fallback).toEqual({ cert, key });
+  isConfirmed = true;
+  expect((await keep(2, restarted)).administrator.fallback).toBeUndefined();
 });
 
 it("replaces the certificate of an old authority before it ends, even if a member never confirms the new one", async () => {

@@ -70,7 +70,10 @@ export async function keepCertificates(
   // As long as members may not trust a new authority, the operator keeps its certificate of the old one.
   const isCurrent =
     own !== undefined && !isRenewalDue(own.cert, nowMs) && (isMemberOld || isIssuedBy(own.cert, anchor));
-  const administrator = { ...(isCurrent ? own : await issueOwn()), ca: member.ca };
+  const { cert, key } = isCurrent ? own : await issueOwn();
+  // An operator that has restarted has no such certificate, and the key of the old authority is gone.
+  const fallback = isMemberOld && { fallback: { cert: member.cert, key: member.key } };
+  const administrator = { cert, key, ca: member.ca, ...fallback };
   return { administrator, isChanging: member.ca !== anchor };
 }
 
