@@ -75,10 +75,21 @@ function answer(report: object): Promise<void> {
   return new Promise((resolve) => server!.listen(4201, ip, () => resolve()));
 }
 
-async function runPod(status: object = {}, name = "demo-backup-x"): Promise<void> {
+async function runPod(
+  status: object = {},
+  name = "demo-backup-x",
+  image = "rstore-replica:1",
+): Promise<void> {
   const labels = { "app.kubernetes.io/name": "rstore-backup", "app.kubernetes.io/instance": "demo" };
   const metadata = { name, namespace: "shop", labels };
-  await client.create({ apiVersion: "v1", kind: "Pod", metadata, status: { podIP: ip, ...status } } as never);
+  const spec = { containers: [{ name: "backup", image }] };
+  await client.create({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata,
+    spec,
+    status: { podIP: ip, ...status },
+  } as never);
 }
 
 it("the pod leaves a lost node after 30 s, also if the replicas tolerate it for ever", () => {
@@ -299,6 +310,15 @@ it("says at once why the pod of a new backup can't run, and has patience once th
   await new Promise((resolve) => server!.close(resolve));
   server = undefined;
   expect((await keep({ backup }, 3, first.memory)).findings).toEqual([]);
+});
+
+it("does not advise a newer version if the spec has one, and the pod still has 0.1.0", async () => {
+  const lastState = { terminated: { exitCode: 2, message: "error: unknown command 'backup'" } };
+  const state = { waiting: { reason: "CrashLoopBackOff" } };
+  await runPod({ containerStatuses: [{ name: "backup", state, lastState }] }, "old", "rstore-replica:0.1.0");
+  expect((await keep({ backup }, 0)).findings[0]?.message).toBe(
+    "there is no backup yet: its pod does not have the image rstore-replica:1 yet",
+  );
 });
 
 it("says why the pod of a new backup has ended, while it answers and waits for S3 again", async () => {

@@ -13,7 +13,8 @@ import { readStartWarning } from "../read-warnings.ts";
 import type { StatusWriter } from "../status-writer.ts";
 import type { Store } from "../store.ts";
 import { assertMayTakeOver } from "../take-over.ts";
-import { replicaStatus, waitingDetail } from "../waiting-detail.ts";
+import { isBeforeTls } from "../tls-mode.ts";
+import { containerOf, replicaStatus, waitingDetail } from "../waiting-detail.ts";
 import { askBackup, type BackupReport } from "./ask-backup.ts";
 import {
   backupLabels,
@@ -261,6 +262,9 @@ async function failureOf(parts: BackupParts, pod: V1Pod): Promise<string | undef
     const warning = await readStartWarning(parts, pod);
     return warning && `its pod does not start: ${warning}`;
   }
+  // Other differences don't count: a webhook may rename the images of pods.
+  const [image = "", wanted = ""] = [pod, parts.template].map((one) => containerOf(one)?.image);
+  if (isBeforeTls(image) && !isBeforeTls(wanted)) return `its pod does not have the image ${wanted} yet`;
   return `its pod does not run: ${waitingDetail(pod, reason) ?? reason}`;
 }
 
