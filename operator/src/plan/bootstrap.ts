@@ -213,7 +213,7 @@ function explainNoLeader(view: View): readonly Finding[] {
   const save =
     members.length === 0
       ? ""
-      : "save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then ";
+      : 'save the keys with `rstore export --serializable` in a member\'s pod (for 0.1.0, see "Export from 0.1.0" in docs/guide/running.md), check the file with `rstore import --dry-run`, and only then ';
   const text = `restore the original volumes, or ${save}delete the resource and its claims`;
   const advice = adviceFor(view, "no-leader", text);
   if (members.length === 0) {

@@ -267,9 +267,9 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod (for 0.1.0, see \"Export from 0.1.0\" in docs/guide/running.md), check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
-  Degraded: "True NoQuorum: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+  Degraded: "True NoQuorum: all disks were checked, and the members in slot 0 can't elect a leader; the disks in slots 1, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod (for 0.1.0, see \"Export from 0.1.0\" in docs/guide/running.md), check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
 ---
 title: "kept claims: less than five minutes without a leader are no trouble"
 given:
@@ -463,9 +463,9 @@ given:
   slots: [ { says: blank a2 }, { says: leaderless b 400 }, { says: blank c2 } ]
 steps: []
 conditions:
-  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+  Available: "False NoQuorum: the cluster on the disks is not adopted yet: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod (for 0.1.0, see \"Export from 0.1.0\" in docs/guide/running.md), check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
   Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
-  Degraded: "True NoQuorum: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod, check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
+  Degraded: "True NoQuorum: all disks were checked, and the members in slot 1 can't elect a leader; the disks in slots 0, 2 belong to no member: if the majority was there, restore the original volumes, or save the keys with `rstore export --serializable` in a member's pod (for 0.1.0, see \"Export from 0.1.0\" in docs/guide/running.md), check the file with `rstore import --dry-run`, and only then delete the resource and its claims"
 ---
 title: "the first member is not confirmed, and a disk is damaged: nobody is advised to delete it"
 given:
