@@ -178,7 +178,15 @@ describe("the message for a process that does not run", () => {
     const message = `secret "x" not found ${"y".repeat(1000)}`;
     const state = { waiting: { reason: "CreateContainerConfigError", message } };
     expect(detailOf({ state })).toMatch(/^secret "x" not found y+…$/);
-    expect(detailOf({ state })?.length).toBeLessThan(320);
+    expect(detailOf({ state })?.length).toBeLessThan(420);
+  });
+
+  it("keeps the whole advice of a replica whose log is damaged", () => {
+    const message =
+      "rstore-replica: log/ is damaged: segment 5 is damaged at 1048576. Entries that this member acknowledged may be lost, so it must not vote again. If the others are a majority, replace it with an empty member. Otherwise keep its data, and recover from an intact disk, restore a backup or salvage its keys (docs/guide/salvage.md)";
+    expect(detailOf({ state: backOff, lastState: { terminated: { exitCode: 73, message } } })).toContain(
+      message,
+    );
   });
 });
 

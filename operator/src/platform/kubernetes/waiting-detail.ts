@@ -12,7 +12,7 @@ import type { WaitingReason } from "../../plan/observation.ts";
 import { restoreContainerName } from "./backup/restore-container.ts";
 
 /** Status and Events may hold several of these texts. */
-const wordsMaxCharacters = 300;
+const wordsMaxCharacters = 400;
 
 const replicaName = "replica";
 /** Of the pod that writes backups. It has no replica. */
