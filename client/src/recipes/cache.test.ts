@@ -69,6 +69,21 @@ test("a cache reports the new value of a key that has the same revision in anoth
   await expect.poll(() => texts).toEqual(["1", "2"]);
 });
 
+test("a cache that reads its keys again reports a delete with a later revision than the put of that key", async () => {
+  const { store, replace } = replacedStore(
+    { revision: 2n, key: "old", text: "1" },
+    { revision: 9n, key: "new", text: "1" },
+  );
+  const events: WatchEvent[] = [];
+  const cache = await PrefixCache.open(store, { onChange: (some) => void events.push(...some) });
+  replace();
+  await cache.reached(9n);
+  expect(events.filter(({ key }) => textFrom(key) === "old")).toMatchObject([
+    { value: bytesFrom("1"), revision: 2n },
+    { type: "delete", revision: 9n },
+  ]);
+});
+
 test("an observer reports the leader in another cluster, whose revision is lower", async () => {
   const { store, replace } = replacedStore(
     { revision: 9n, key: "a", text: "old", lease: 0xan },

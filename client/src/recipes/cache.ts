@@ -136,7 +136,7 @@ export class PrefixCache {
     for await (const { events: some, isState, partial, revision } of watch.changes()) {
       events.push(...some);
       if (partial) continue;
-      if (isState) this.#replace(events);
+      if (isState) this.#replace(events, revision);
       else this.#apply(events);
       events = [];
       this.#revision = revision;
@@ -144,7 +144,8 @@ export class PrefixCache {
     }
   }
 
-  #replace(events: readonly WatchEvent[]): void {
+  /** The revisions of deletes are unknown. They get that of the state, which is later than the puts of their keys. */
+  #replace(events: readonly WatchEvent[], revision: bigint): void {
     const before = this.#keyValues;
     this.#keyValues = new Map();
     const changed = events.filter((event) => {
@@ -154,7 +155,7 @@ export class PrefixCache {
       before.delete(id);
       return !isSame;
     });
-    const gone = [...before.values()].map(({ key, modRevision: revision }): WatchEvent => {
+    const gone = [...before.values()].map(({ key }): WatchEvent => {
       const nothing = { value: new Uint8Array(0), keyValue: undefined, previous: undefined };
       return { type: "delete", key, revision, ...nothing };
     });
