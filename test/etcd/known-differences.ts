@@ -77,6 +77,14 @@ export const knownDifferences: readonly KnownDifference[] = [
       "Clients such as jetcd resume from there when the connection breaks, and would miss the events between.",
   },
   {
+    call: "Watch without `fragment`: the events of one revision, plus 200 bytes for each, exceed 16 MiB. With more than 16 open streams of watches at the member, the limit is 256 MiB divided by their number, and at least 1 MiB",
+    etcd: "sends them in one response",
+    rstore:
+      "sends several responses. All but the last have `fragment`, and the previous revision in their header. Go's client joins them, and gets the revision itself in each header",
+    reason:
+      "A response is one message in memory, and one revision may delete any number of keys. A client that resumes after the last header misses no event.",
+  },
+  {
     call: "Watch by gRPC: the caller has ended its requests, and the stream has no watch left",
     etcd: "keeps the stream open",
     rstore:

@@ -12,6 +12,8 @@ export interface LongContext {
   readonly needsLeader: boolean;
   /** The call came through the JSON API, and not by gRPC. */
   readonly isJson?: boolean;
+  /** The header `user-agent` of a call by gRPC. */
+  readonly userAgent?: string | undefined;
 }
 
 type Message = MessageShape<DescMessage>;

@@ -26,6 +26,7 @@ export function createEtcdApi(parts: EtcdParts): ClientApi {
           signal,
           callOptions: stepOptions(parts, [request]),
           needsLeader: firstValue(headers[needsLeaderHeader]) === "true",
+          userAgent: headers["user-agent"],
         }),
     })),
     isHot: (headers) => headers[needsLeaderHeader] === undefined || parts.api.answerState().leaderId !== 0n,
@@ -77,8 +78,12 @@ function longContext(
   parts: EtcdParts,
   requests: CallOptions["requests"],
 ): LongContext {
-  const { signal } = context;
-  return { signal, callOptions: stepOptions(parts, requests), needsLeader: needsLeader(context) };
+  return {
+    signal: context.signal,
+    callOptions: stepOptions(parts, requests),
+    needsLeader: needsLeader(context),
+    userAgent: context.requestHeader.get("user-agent") ?? undefined,
+  };
 }
 
 function stepOptions({ limits }: EtcdParts, requests: CallOptions["requests"]): LongContext["callOptions"] {

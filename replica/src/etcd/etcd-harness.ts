@@ -9,6 +9,7 @@ import { testLimits } from "../rpc/fake-replica.ts";
 import { replicaOf } from "../rpc/member-harness.ts";
 import type { RequestLog } from "../rpc/request-log.ts";
 import { until } from "../rpc/rpc-harness.ts";
+import type { RuntimeLimits } from "../runtime/limits.ts";
 import { openLoneMember } from "../runtime/lone-member-harness.ts";
 import type { RpcLimits } from "../runtime/replica-api.ts";
 import { createEtcdApi } from "./etcd-api.ts";
@@ -36,12 +37,14 @@ export interface EtcdHarness {
 export async function startEtcdHarness(
   options: {
     readonly limits?: Partial<RpcLimits>;
+    readonly runtimeLimits?: Partial<RuntimeLimits>;
     readonly fastPath?: boolean;
     readonly requests?: RequestLog;
   } = {},
 ): Promise<EtcdHarness> {
   const lone = await openLoneMember({
     support: { clusterVersionSupported: 3 },
+    limits: options.runtimeLimits ?? {},
     failed: (error) => {
       throw error;
     },

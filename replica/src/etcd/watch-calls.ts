@@ -60,13 +60,13 @@ const EARLIER_EVENTS_AFTER_MS = 50;
 export async function* answerWatches(
   parts: EtcdParts,
   requests: AsyncIterable<WatchRequest>,
-  { needsLeader, signal, callOptions, isJson }: LongContext,
+  { needsLeader, signal, callOptions, isJson, userAgent }: LongContext,
 ): AsyncGenerator<WatchResponse> {
   const stream = await parts.api.watch<WatchResponse>(
     { targets: [], progressIntervalMs: undefined, isInteractive: true, needsLeader },
     callOptions(),
   );
-  const session = new WatchSession(parts, stream);
+  const session = new WatchSession(parts, stream, userAgent?.includes("grpc-go/") === true);
   const close = (): void => stream.close();
   signal.addEventListener("abort", close);
   // jetcd opens a stream for each watch. When the watch ends, it stops sending but leaves the stream open. A connection
@@ -130,6 +130,8 @@ interface OpenWatch {
 class WatchSession {
   readonly #parts: EtcdParts;
   readonly #stream: WatchStream<WatchResponse>;
+  /** Go's client joins fragments even if it has not asked for them. The result has the header of the first one. */
+  readonly #isGo: boolean;
   /** By number. If the history of a watch is compacted, it keeps its id until the caller cancels it, as in etcd. */
   readonly #watches = new Map<number, OpenWatch>();
   readonly #numbers = new Map<bigint, number>();
@@ -143,9 +145,10 @@ class WatchSession {
   #hasAllRequests = false;
   #needsLogin = false;
 
-  constructor(parts: EtcdParts, stream: WatchStream<WatchResponse>) {
+  constructor(parts: EtcdParts, stream: WatchStream<WatchResponse>, isGo: boolean) {
     this.#parts = parts;
     this.#stream = stream;
+    this.#isGo = isGo;
   }
 
   /** True if the caller has stopped sending, has received all responses, and has no active watch. */
@@ -328,7 +331,10 @@ class WatchSession {
       bytes += events[at]!.bytes;
     }
     const rest = (from === 0 ? events : events.slice(from)).map(messageFromEvent);
-    yield this.#response(id, { events: rest, fragment: partial }, revision);
+    // A caller that does not join fragments may resume after the header of any response, as the npm package etcd3 does.
+    // It must then get the rest of this revision.
+    const isIncomplete = partial && !takesFragments && !this.#isGo;
+    yield this.#response(id, { events: rest, fragment: partial }, isIncomplete ? revision - 1 : revision);
   }
 
   /** All changes up to `revision` have been sent. By default, it is the revision of the store. */
