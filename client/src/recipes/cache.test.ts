@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { bytesFrom, jsonFrom, textFrom } from "../bytes.ts";
 import { RstoreError } from "../errors.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { Outages } from "../outage.ts";
 import type { WatchEvent } from "../types.ts";
 import { PrefixCache } from "./cache.ts";
 import { leaders } from "./election.ts";
@@ -16,7 +17,7 @@ function storeWith(...texts: readonly string[]): Keyspace {
     }
     await new Promise(() => {});
   }
-  return { watch: () => ({ changes }) } as unknown as Keyspace;
+  return { watch: () => ({ changes }), calls: {} } as unknown as Keyspace;
 }
 
 test("a cache goes on after onChange has thrown, and reports the error as uncaught", async () => {
@@ -54,7 +55,7 @@ function replacedStore(
     yield { events: [{ ...keyValue, keyValue, revision: 2n }], isState: true, partial: false, revision };
     await ended.promise;
   }
-  const store = { watch: () => ({ changes }), prefix: () => store } as unknown as Keyspace;
+  const store = { watch: () => ({ changes }), prefix: () => store, calls: {} } as unknown as Keyspace;
   return { store, replace: () => ended.reject(new RstoreError("compacted", "another cluster answers")) };
 }
 
@@ -82,6 +83,22 @@ test("a cache that reads its keys again reports a delete with a later revision t
     { value: bytesFrom("1"), revision: 2n },
     { type: "delete", revision: 9n },
   ]);
+});
+
+test("a cache reports an outage while compactions interrupt each read of its keys", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let reads = 0;
+  async function* changes(): AsyncGenerator<unknown> {
+    vi.advanceTimersByTime(1_000);
+    if (++reads < 10) throw new RstoreError("compacted", "history before revision 9 was compacted");
+    yield { events: [], isState: true, partial: false, revision: 9n };
+    await new Promise(() => {});
+  }
+  const reports: (string | undefined)[] = [];
+  const outages = new Outages((cause) => reports.push(cause?.message));
+  await PrefixCache.open({ watch: () => ({ changes }), calls: { outages } } as unknown as Keyspace);
+  expect(reports).toEqual([expect.stringContaining("keep more history"), undefined]);
 });
 
 test("an observer reports the leader in another cluster, whose revision is lower", async () => {
@@ -124,7 +141,7 @@ test.each([
     yield group(2n, { ada: "0", bob: "100" });
     await new Promise(() => {});
   }
-  const cache = await PrefixCache.open({ watch: () => ({ changes }) } as unknown as Keyspace);
+  const cache = await PrefixCache.open({ watch: () => ({ changes }), calls: {} } as unknown as Keyspace);
   const texts: string[] = [];
   for (const { value } of cache.values()) {
     texts.push(textFrom(value));

@@ -118,13 +118,22 @@ export class PrefixCache {
   async #run(): Promise<never> {
     const { signal = this.#closing.signal } = this.#options;
     const either = anySignal([signal, this.#closing.signal]);
-    for (;;) {
-      try {
-        await this.#follow(either);
-      } catch (error) {
-        // The connection was lost for longer than the history is kept, or another cluster answers.
-        if (!(error instanceof RstoreError && error.reason === "compacted")) throw error;
+    const { outages } = this.#store.calls;
+    try {
+      for (;;) {
+        try {
+          await this.#follow(either);
+        } catch (error) {
+          // The connection was lost for longer than the history is kept, or another cluster answers.
+          if (!(error instanceof RstoreError && error.reason === "compacted")) throw error;
+          // If the read of all keys takes longer than the history is kept, each attempt fails.
+          const message =
+            "a cache can't read its keys, because the history is compacted during each read: keep more history, or cache fewer keys";
+          outages?.attemptFailed(this, new RstoreError("compacted", message, { cause: error }));
+        }
       }
+    } finally {
+      outages?.forget(this);
     }
   }
 
@@ -140,6 +149,7 @@ export class PrefixCache {
       else this.#apply(events);
       events = [];
       this.#revision = revision;
+      if (isState) this.#store.calls.outages?.served(this);
       this.#wake();
     }
   }
