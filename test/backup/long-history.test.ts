@@ -14,7 +14,7 @@ test("a full copy that skips history for a minute sends a keep-alive every five 
     vi.advanceTimersByTime(1000);
     return ++seconds < 60;
   };
-  store.openHistory = () => ({ revision: 1n, step, close: () => {} });
+  store.openHistory = () => ({ revision: 1n, step, fingerprints: () => [], close: () => {} });
   const request = { after: 0n, options: {} as never, withoutRests: true };
   const types: string[] = [];
   for await (const { type } of readBackup(store, request, signal)) types.push(type);

@@ -130,6 +130,7 @@ export class RandomStore extends Replica {
         if (this.#changesWhileRead) this.change(this.#random.below(6));
         return cursor.step(visit);
       },
+      fingerprints: (revision) => cursor.fingerprints(revision),
       close: () => cursor.close(),
     };
   }
@@ -160,6 +161,13 @@ export class RandomStore extends Replica {
       }
       if (this.#random.chance(0.3)) this.#machine.tick(0);
     }
+  }
+
+  /** Puts a key at the present time. */
+  write(key: string, value: string): void {
+    while (this.#unfinished !== undefined) this.#step(this.#unfinished);
+    const put = { ...this.#put(), key: Buffer.from(key), value: Buffer.from(value), lease: 0n };
+    this.#apply("normal", this.#encode([put]));
   }
 
   #encode(operations: readonly WriteOperation[]): Uint8Array {

@@ -19,11 +19,17 @@ function changeUntil(store: RandomStore, revision: number): void {
   while (store.revision < revision) store.change(1);
 }
 
-test("a store that was set back gets a full copy, although it has passed the revision of the last backup", async () => {
+function newFolder(): string {
   const folder = scratchDirectory("set-back");
   onTestFinished(() => removeScratch(folder));
-  const backUp = (store: RandomStore) =>
-    serveBackups(store, (url) => runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]));
+  return folder;
+}
+
+const incrementsInto = (folder: string) => (store: RandomStore) =>
+  serveBackups(store, (url) => runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]));
+
+test("a store that was set back gets a full copy, although it has passed the revision of the last backup", async () => {
+  const backUp = incrementsInto(newFolder());
   const [lost, setBack] = [storeFromSnapshot(), storeFromSnapshot()];
   changeUntil(lost, lost.revision + 5);
   expect(await backUp(lost)).toMatchObject({ code: 0 });
@@ -43,3 +49,22 @@ test("a store that was set back gets a full copy, although it has passed the rev
     stderr: expect.stringContaining("the store has another history than the last backup"),
   });
 });
+
+test.each([
+  ["the same write", "a", "the changes after revision"],
+  ["another write", "b", "the store up to revision"],
+])(
+  "a store that was set back, and has %s before it notes the time again, gets the right backup",
+  async (_, value, written) => {
+    const backUp = incrementsInto(newFolder());
+    const [lost, setBack] = [storeFromSnapshot(), storeFromSnapshot()];
+    lost.write("differs", "a");
+    setBack.write("differs", value);
+    for (const store of [lost, setBack]) {
+      for (let beat = 0; beat < 3; beat++) store.write("heartbeat", "");
+    }
+    expect(await backUp(lost)).toMatchObject({ code: 0 });
+    setBack.write("later", "");
+    expect(await backUp(setBack)).toMatchObject({ code: 0, stdout: expect.stringContaining(written) });
+  },
+);

@@ -10,6 +10,8 @@ export const sectionKinds = {
   access: 2,
   /** Revisions over time, by which a restore finds the revision for a time. */
   times: 128,
+  /** Checksums of the last changes, which tell two histories of a store apart. */
+  fingerprints: 129,
 } as const;
 
 export const OPTIONAL_KINDS_FROM = 128;
@@ -25,6 +27,13 @@ export interface BackupLease {
 export interface BackupTime {
   readonly revision: number;
   readonly timeMs: number;
+}
+
+/** A CRC-32 of the changes of `count` revisions, the last of which is `revision`. */
+export interface Fingerprint {
+  readonly revision: number;
+  readonly count: number;
+  readonly checksum: number;
 }
 
 export function encodeLeases(leases: readonly BackupLease[]): Uint8Array {
@@ -61,4 +70,22 @@ export function decodeTimes(bytes: Uint8Array): BackupTime[] {
   const times: BackupTime[] = [];
   while (!reader.isAtEnd) times.push({ revision: reader.varint(), timeMs: reader.varint() });
   return times;
+}
+
+export function encodeFingerprints(fingerprints: readonly Fingerprint[]): Uint8Array {
+  const bytes = new Uint8Array(fingerprints.length * 3 * VARINT_MAX_BYTES);
+  let at = 0;
+  for (const { revision, count, checksum } of fingerprints) {
+    for (const field of [revision, count, checksum]) at = writeVarint(bytes, at, field);
+  }
+  return bytes.subarray(0, at);
+}
+
+export function decodeFingerprints(bytes: Uint8Array): Fingerprint[] {
+  const reader = new FieldReader(bytes);
+  const fingerprints: Fingerprint[] = [];
+  while (!reader.isAtEnd) {
+    fingerprints.push({ revision: reader.varint(), count: reader.varint(), checksum: reader.varint() });
+  }
+  return fingerprints;
 }

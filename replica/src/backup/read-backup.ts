@@ -1,5 +1,11 @@
 import { ChangePacker } from "@rstore/proto/backup/changes";
-import { type BackupLease, encodeLeases, encodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
+import {
+  type BackupLease,
+  encodeFingerprints,
+  encodeLeases,
+  encodeTimes,
+  sectionKinds,
+} from "@rstore/proto/backup/sections";
 import { encodeAccessCopy } from "../apply/access-copy.ts";
 import { contentOffsetOf } from "../mvcc/records.ts";
 import type {
@@ -66,6 +72,7 @@ export async function* readBackup(
   try {
     yield { type: "begin", revision: cursor.revision, ...begin };
     yield* times(reads, after, cursor.revision);
+    yield* fingerprints(cursor, after);
     if (access !== undefined) yield { type: "section", kind: sectionKinds.access, data: access };
     // A lease that has ended since the revision is missing. A restore deletes its keys.
     yield* leases(reads);
@@ -107,6 +114,13 @@ function* times(reads: StateReads, after: bigint, through: bigint): Generator<Ba
     );
     yield { type: "section", kind: sectionKinds.times, data };
   }
+}
+
+/** Readers compare the fingerprints of `after` with those of the earlier backup. */
+function* fingerprints(cursor: HistoryCursor, after: bigint): Generator<BackupPart> {
+  const found = [...new Set([after, cursor.revision])].flatMap((revision) => cursor.fingerprints(revision));
+  if (found.length === 0) return;
+  yield { type: "section", kind: sectionKinds.fingerprints, data: encodeFingerprints(found) };
 }
 
 function* leases({ leases: held }: StateReads): Generator<BackupPart> {

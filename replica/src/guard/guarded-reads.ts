@@ -114,6 +114,7 @@ export class GuardedReads implements StateReads {
         if (this.#isGuarded) this.#check({ type: "back-up" });
         return cursor.step(visit);
       },
+      fingerprints: (revision) => cursor.fingerprints(revision),
       close: () => cursor.close(),
     };
   }

@@ -1,3 +1,4 @@
+import type { Fingerprint } from "@rstore/proto/backup/sections";
 import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import type { Logger } from "../log.ts";
 import { damagedStoreText } from "../mvcc/damage-texts.ts";
@@ -5,6 +6,7 @@ import type { Revision } from "../mvcc/history.ts";
 import type { StateFilter } from "../mvcc/state-filter.ts";
 import { StepMeter, type StepTime } from "../mvcc/step-budget.ts";
 import type { Store } from "../mvcc/store.ts";
+import { historyFingerprints } from "./history-fingerprints.ts";
 import type { HistoryRemoval } from "./history-removal.ts";
 import { storageRefusal } from "./lifecycle-errors.ts";
 import type { RuntimeLimits } from "./limits.ts";
@@ -70,6 +72,15 @@ export class HistoryReader implements HistoryCursor {
     this.#refuse();
     try {
       return this.#visitStep(visit);
+    } catch (error) {
+      throw storageRefusal(error);
+    }
+  }
+
+  fingerprints(revision: bigint): readonly Fingerprint[] {
+    this.#refuse();
+    try {
+      return historyFingerprints(this.#store, Number(revision));
     } catch (error) {
       throw storageRefusal(error);
     }

@@ -1,3 +1,4 @@
+import type { Fingerprint } from "@rstore/proto/backup/sections";
 import type { Reason } from "@rstore/proto/words/reasons";
 import type { ReadAction } from "../access/needs.ts";
 import type { Issuer } from "../apply/access-change.ts";
@@ -275,6 +276,8 @@ export interface HistoryCursor {
    * more may follow. Throws ReplicaError not-ready if this member can't continue.
    */
   step(visit: (main: number, sub: number, record: Uint8Array) => void): boolean;
+  /** Checksums of the last changes up to a revision, as far as they are not compacted. Throws like `step`. */
+  fingerprints(revision: bigint): readonly Fingerprint[];
   close(): void;
 }
 

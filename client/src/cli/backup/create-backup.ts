@@ -1,4 +1,3 @@
-import type { BackupTime } from "@rstore/proto/backup/sections";
 import type { BackupBegin } from "@rstore/proto/rstore/v1/backup";
 import { Consistency } from "@rstore/proto/rstore/v1/kv";
 import type { AttemptError } from "../../attempt-error.ts";
@@ -11,8 +10,7 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { staleNote } from "../stale-note.ts";
 import { BackupError } from "./backup-error.ts";
 import { BackupWriter, type WriterOptions } from "./format/backup-writer.ts";
-import { isOtherHistory, type MarkedEntry, markOf, OtherHistoryError } from "./history-mark.ts";
-import { notesIn } from "./read-notes.ts";
+import { BackupHistory, type MarkedEntry, OtherHistoryError } from "./history-mark.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupSink, BackupTarget } from "./targets/target.types.ts";
 
@@ -95,7 +93,7 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
   const onBreak = limitBreaks(options.say);
   try {
     const parts = readBackup(client.calls, request, { timeoutMs, patienceMs: PATIENCE_MS, signal, onBreak });
-    for await (const part of parts) {
+    for await (const part of after === undefined ? parts : continuing(after, parts)) {
       if (part.case === "begin") reportAnswer(part.value, options);
       yield part;
     }
@@ -107,6 +105,24 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
       ? `the answering member ${behind}: if a majority is up, leave out --serializable`
       : `the store ${behind}, as after a return to a snapshot of its disk: restore that backup, or write new backups to another place`;
     throw new RstoreError(error.reason, message, { cause: error });
+  }
+}
+
+/** Passes on the parts of an increment. Throws before its first change if the store has another history than the earlier backup. */
+async function* continuing(
+  after: NonNullable<CreateOptions["after"]>,
+  parts: AsyncIterable<BackupPart>,
+): AsyncGenerator<BackupPart> {
+  let history = new BackupHistory();
+  for await (const part of parts) {
+    if (part.case === "begin") history = new BackupHistory();
+    else if (part.case === "section") history.add(part.value);
+    else if (history.contradicts(after)) {
+      throw new OtherHistoryError(
+        "the store has another history than the last backup, as after a return to a snapshot of its disk",
+      );
+    }
+    yield part;
   }
 }
 
@@ -156,7 +172,7 @@ export async function writeBackup(
           backup = await openBackup(target, part.value, options);
           break;
         case "section":
-          backup!.notes.push(...notesIn(part.value));
+          backup!.history.add(part.value);
           await backup!.writer.section(part.value.kind, part.value.data);
           break;
         case "changes":
@@ -167,16 +183,11 @@ export async function writeBackup(
           options.onKeepAlive?.();
           break;
         case "end": {
-          const { writer, sink, entry, notes } = backup!;
-          if (options.after !== undefined && isOtherHistory(options.after, notes)) {
-            throw new OtherHistoryError(
-              "the store has another history than the last backup, as after a return to a snapshot of its disk",
-            );
-          }
+          const { writer, sink, entry, history } = backup!;
           await writer.end(Number(part.value.changes));
           await sink.commit();
           backup = undefined;
-          return { ...entry, name: sink.name, bytes: writer.bytes, mark: markOf(notes, entry.revision) };
+          return { ...entry, name: sink.name, bytes: writer.bytes, mark: history.markOf(entry.revision) };
         }
       }
     }
@@ -190,7 +201,7 @@ interface OpenBackup {
   readonly entry: Omit<BackupEntry, "name" | "bytes">;
   readonly sink: BackupSink;
   readonly writer: BackupWriter;
-  readonly notes: BackupTime[];
+  readonly history: BackupHistory;
 }
 
 async function openBackup(
@@ -218,7 +229,7 @@ async function openBackup(
     await sink.abort();
     throw error;
   }
-  return { entry, sink, writer, notes: [] };
+  return { entry, sink, writer, history: new BackupHistory() };
 }
 
 /**

@@ -13,10 +13,10 @@ import { readEncryptionKey } from "./encryption-key.ts";
 import type { FollowOptions } from "./follow.ts";
 import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
-import { type MarkedEntry, markOf } from "./history-mark.ts";
+import type { MarkedEntry } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import { newestChains } from "./plan-restore.ts";
-import { readNotes } from "./read-notes.ts";
+import { readHistory } from "./read-history.ts";
 import { refuseUnencrypted } from "./refuse-unencrypted.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { FileTarget } from "./targets/file-target.ts";
@@ -216,7 +216,7 @@ async function lastOf(
   let mark: MarkedEntry["mark"];
   for (const entry of new Set([last, files[0]!, ...files.filter(({ bytes }) => bytes === 0)])) {
     try {
-      if (entry === last) mark = markOf(await readNotes(target, last, key), last.revision);
+      if (entry === last) mark = (await readHistory(target, last, key)).markOf(last.revision);
       else await (await openBackup(target, entry, key)).close();
     } catch (error) {
       return error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);

@@ -1,7 +1,7 @@
 import type { BackupTime } from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
 import { expectBackupsOf, placeOfCluster } from "./plan-restore.ts";
-import { readNotes } from "./read-notes.ts";
+import { readHistory } from "./read-history.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 import { withAdvice } from "./with-advice.ts";
@@ -51,9 +51,10 @@ export async function findRevision(
     const where = placeOfCluster(entries, target.name, own);
     throw new BackupError(`${where} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
+  const readNotes = async (entry: BackupEntry) => (await readHistory(target, entry, key)).notes;
   const base = own.findLast((entry) => entry.revision === reached && entry.timeMs <= timeMs)!;
   // These notes only serve to compare the clocks, so an error is ignored. A restore that needs this backup fails later.
-  const baseNotes = await readNotes(target, base, key).catch(() => []);
+  const baseNotes = await readNotes(base).catch(() => []);
   // The time of a backup comes from the clock of the member that served it. The times in its notes come from the
   // leader's clock. Either clock may be wrong.
   const lastChangesMs = baseNotes.findLast(({ revision }) => revision < base.revision)?.timeMs ?? 0;
@@ -65,7 +66,7 @@ export async function findRevision(
     const notes =
       next === undefined
         ? []
-        : await readNotes(target, next, key).catch(async (cause: unknown) => {
+        : await readNotes(next).catch(async (cause: unknown) => {
             throw await withAdvice(cause, target, next.name);
           });
     const found = next && revisionWithin(next, notes, timeMs);

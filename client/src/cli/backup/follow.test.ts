@@ -309,14 +309,22 @@ it("an increment is written when a lease without keys has ended that only the fu
   await eventually(() => expect(target.names).toEqual(["10-10", "0-10", "10-10"]));
 });
 
-it("a full copy follows when the store was set back, because an increment would mix two histories", async () => {
-  const source = new Source();
-  const { target, said } = await follow(source, 3_600_000);
-  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
-  Object.assign(source, { beganMs: 2, revision: 11 });
-  await eventually(() => expect(target.names.slice(2)).toEqual(["0-11", "11-11"]));
-  expect(said).toEqual([expect.stringContaining("another history")]);
-});
+it.each([
+  ["has passed", 11],
+  ["has exactly", 10],
+])(
+  "a full copy follows when the store was set back and %s the revision of the last backup",
+  async (_, revision) => {
+    const source = new Source();
+    const { target, said } = await follow(source, 3_600_000);
+    await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+    Object.assign(source, { beganMs: 2, revision });
+    await eventually(() =>
+      expect(target.names.slice(2)).toEqual([`0-${revision}`, `${revision}-${revision}`]),
+    );
+    expect(said).toEqual([expect.stringContaining("another history")]);
+  },
+);
 
 it("a full copy follows when the last backup is gone, because increments would lead to nothing", async () => {
   const source = new Source();

@@ -1,32 +1,61 @@
-import type { BackupTime } from "@rstore/proto/backup/sections";
+import {
+  type BackupTime,
+  decodeFingerprints,
+  decodeTimes,
+  type Fingerprint,
+  sectionKinds,
+} from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 
 /** A store that was set back, such as by a snapshot of its disk, repeats revisions with other changes under the same cluster id. */
 export class OtherHistoryError extends BackupError {}
 
+/** Identifies the history that led to a revision. All backups of one history agree on the parts that they both have. */
+interface HistoryMark {
+  /**
+   * The store notes its revision every ten seconds, and this is the last note with a lower revision. The note with the
+   * revision itself is unsuitable, because an idle store keeps updating its time.
+   */
+  readonly note: BackupTime | undefined;
+  /** These tell histories apart that have diverged since the note. */
+  readonly fingerprints: readonly Fingerprint[];
+}
+
 /** A backup with the mark of its revision, if that is known. */
 export interface MarkedEntry extends BackupEntry {
-  readonly mark?: BackupTime | undefined;
+  readonly mark?: HistoryMark | undefined;
 }
 
-/**
- * Identifies the history that led to a revision. The store notes from time to time which revision it has, and the mark is
- * the last such note with a lower revision. All backups of one history have the same mark for a revision. The note with
- * the revision itself is unsuitable, because an idle store keeps updating its time.
- */
-export function markOf(notes: readonly BackupTime[], revision: number): BackupTime | undefined {
-  return notes.findLast((note) => note.revision < revision);
-}
+/** Collects what the sections of one backup tell about the history of its store. */
+export class BackupHistory {
+  /** The times at which the store had some of the revisions. */
+  readonly notes: BackupTime[] = [];
+  readonly #fingerprints: Fingerprint[] = [];
 
-/** Whether the notes of an increment show that it does not continue the earlier backup. False if either lacks the mark. */
-export function isOtherHistory(
-  { revision, mark }: Pick<MarkedEntry, "revision" | "mark">,
-  notes: readonly BackupTime[],
-): boolean {
-  const own = markOf(notes, revision);
-  if (mark === undefined || own === undefined) return false;
-  return own.revision !== mark.revision || own.timeMs !== mark.timeMs;
+  /** Ignores sections of other kinds. */
+  add({ kind, data }: { readonly kind: number; readonly data: Uint8Array }): void {
+    if (kind === sectionKinds.times) this.notes.push(...decodeTimes(data));
+    if (kind === sectionKinds.fingerprints) this.#fingerprints.push(...decodeFingerprints(data));
+  }
+
+  markOf(revision: number): HistoryMark {
+    return {
+      note: this.notes.findLast((note) => note.revision < revision),
+      fingerprints: this.#fingerprints.filter((fingerprint) => fingerprint.revision === revision),
+    };
+  }
+
+  /** Whether this increment does not continue the earlier backup. False if their marks have nothing to compare. */
+  contradicts({ revision, mark }: Pick<MarkedEntry, "revision" | "mark">): boolean {
+    if (mark === undefined) return false;
+    const { note, fingerprints } = this.markOf(revision);
+    if (note && mark.note && (note.revision !== mark.note.revision || note.timeMs !== mark.note.timeMs))
+      return true;
+    return fingerprints.some(({ count, checksum }) =>
+      mark.fingerprints.some((earlier) => earlier.count === count && earlier.checksum !== checksum),
+    );
+  }
 }
 
 /** Compares each backup of a restore with the one before it. */
@@ -34,10 +63,10 @@ export class HistoryCheck {
   #earlier: MarkedEntry | undefined;
 
   /** Throws an OtherHistoryError if a restore would mix two histories. */
-  add(entry: BackupEntry, notes: readonly BackupTime[]): void {
+  add(entry: BackupEntry, history: BackupHistory): void {
     const earlier = this.#earlier;
-    this.#earlier = { ...entry, mark: markOf(notes, entry.revision) };
-    if (earlier === undefined || !isOtherHistory(earlier, notes)) return;
+    this.#earlier = { ...entry, mark: history.markOf(entry.revision) };
+    if (earlier === undefined || !history.contradicts(earlier)) return;
     throw new OtherHistoryError(
       `${entry.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk. ${waysToRestore(earlier, entry)}`,
     );

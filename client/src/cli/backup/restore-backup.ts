@@ -5,13 +5,12 @@ import {
   type RestoreEnd,
   type RestoreResult,
 } from "@rstore/proto/backup/restore-stream";
-import { type BackupTime, OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
+import { OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
 import type { CliIo } from "../context.ts";
 import { WrongKeyError } from "./backup-error.ts";
-import { HistoryCheck } from "./history-mark.ts";
+import { BackupHistory, HistoryCheck } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import type { RestorePlan } from "./plan-restore.ts";
-import { notesIn } from "./read-notes.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 import { withAdvice, withKeyAdvice } from "./with-advice.ts";
@@ -27,15 +26,15 @@ export async function* readPlan(
   { files, revision: through }: RestorePlan,
   key: Uint8Array | undefined,
 ): AsyncGenerator<RestorePart> {
-  const history = new HistoryCheck();
+  const check = new HistoryCheck();
   let reached = 0;
   for (const entry of files) {
-    const notes: BackupTime[] = [];
+    const history = new BackupHistory();
     try {
       const reader = await openBackup(target, entry, key);
       for await (const block of reader.blocks()) {
         if (block.type === "changes") yield { ...block, data: sliceChanges(block.data, reached, through) };
-        else if (block.kind >= OPTIONAL_KINDS_FROM) notes.push(...notesIn(block));
+        else if (block.kind >= OPTIONAL_KINDS_FROM) history.add(block);
         // Each backup has these sections whole, so only those of the last one count.
         else if (entry === files.at(-1)) yield block;
       }
@@ -44,7 +43,7 @@ export async function* readPlan(
         throw await withKeyAdvice(cause, target, { files, failed: entry }, key);
       throw await withAdvice(cause, target, entry.name);
     }
-    history.add(entry, notes);
+    check.add(entry, history);
     reached = entry.revision;
   }
 }

@@ -1,16 +1,15 @@
 import { readChanges } from "@rstore/proto/backup/changes";
-import { type BackupTime, decodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
+import { decodeLeases, sectionKinds } from "@rstore/proto/backup/sections";
 import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { BackupError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
-import { HistoryCheck } from "./history-mark.ts";
+import { BackupHistory, HistoryCheck } from "./history-mark.ts";
 import { listEntries } from "./list-entries.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, CLUSTERS_SHOWN, clustersIn, planRestore, type RestorePlan } from "./plan-restore.ts";
-import { notesIn } from "./read-notes.ts";
 import { restorable } from "./restorable.ts";
 import { setBackWarning } from "./set-back-warning.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -24,7 +23,7 @@ interface VerifyFlags {
 
 interface Contents {
   readonly leases: number;
-  readonly notes: readonly BackupTime[];
+  readonly history: BackupHistory;
 }
 
 /** Reads every backup of a cluster, and reports what a restore would make of them. */
@@ -52,7 +51,7 @@ export async function verifyBackups(
     problems.push(`${plan.gap} in ${target.name}: a restore ends at revision ${plan.revision}`);
   }
   const needed = new Set(plan.files);
-  const history = new HistoryCheck();
+  const check = new HistoryCheck();
   let leases = 0;
   let bytes = 0;
   // The needed backups come last, in the order of a restore.
@@ -60,7 +59,7 @@ export async function verifyBackups(
     try {
       const contents = await verifyBackup(target, entry, key, (read) => progress.show(bytes + read));
       if (entry === plan.files.at(-1)) leases = contents.leases;
-      if (needed.has(entry)) history.add(entry, contents.notes);
+      if (needed.has(entry)) check.add(entry, contents.history);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       damaged.set(entry, error.message);
@@ -120,12 +119,12 @@ async function verifyBackup(
 ): Promise<Contents> {
   const reader = await openBackup(target, entry, key);
   const order = new ChangeOrder(entry);
-  const notes: BackupTime[] = [];
+  const history = new BackupHistory();
   let leases = 0;
   for await (const block of reader.blocks()) {
     if (block.type === "changes") order.check(block.data);
     else if (block.kind === sectionKinds.leases) leases += decodeLeases(block.data).length;
-    else notes.push(...notesIn(block));
+    else history.add(block);
     progress(reader.bytesRead);
   }
   if (order.changes !== reader.changes) {
@@ -133,7 +132,7 @@ async function verifyBackup(
       `${entry.name} can't be used: ${reader.changes - order.changes} changes are missing`,
     );
   }
-  return { leases, notes };
+  return { leases, history };
 }
 
 /** Checks that changes ascend within the revisions of their backup. */
