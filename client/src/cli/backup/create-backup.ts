@@ -219,7 +219,13 @@ async function openBackup(
   const sink = await target.create(entry);
   const { timeMs: _timeMs, ...content } = entry;
   const writer = new BackupWriter(
-    { ...content, time: new Date(entry.timeMs).toISOString(), clusterVersion, writtenBy: version },
+    {
+      ...content,
+      time: new Date(entry.timeMs).toISOString(),
+      clusterVersion,
+      writtenBy: version,
+      ...(entry.afterRevision > 0 && { historyChecked: true }),
+    },
     options,
     (bytes) => sink.write(bytes),
   );

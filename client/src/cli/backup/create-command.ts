@@ -4,19 +4,16 @@ import type { ListenAddress } from "@rstore/proto/program/listen";
 import type { Client } from "../../client.ts";
 import { takeSignals } from "../child-command.ts";
 import type { CommandContext } from "../context.ts";
-import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
-import { MissingKeyError } from "./backup-error.ts";
+import { CliError, exitCodes } from "../exit-codes.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { type ClusterChoice, chooseCluster, nextChoice } from "./cluster-choice.ts";
+import { continued } from "./continued.ts";
 import { type CreateOptions, createNext } from "./create-backup.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
 import type { FollowOptions } from "./follow.ts";
 import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
 import type { MarkedEntry } from "./history-mark.ts";
-import { openBackup } from "./open-backup.ts";
-import { newestChains } from "./plan-restore.ts";
-import { readHistory } from "./read-history.ts";
 import { refuseUnencrypted } from "./refuse-unencrypted.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { FileTarget } from "./targets/file-target.ts";
@@ -184,45 +181,6 @@ async function startingPoint(
   );
   const [last] = await continued(target, entries, options);
   return { last, fullMs };
-}
-
-/** The newest backup of each cluster, if an increment can continue it. */
-async function continued(
-  target: BackupTarget,
-  entries: readonly BackupEntry[],
-  { key, say }: Pick<CreateOptions, "key" | "say">,
-): Promise<readonly MarkedEntry[]> {
-  const broken = entries.findLast(({ isBrokenLink }) => isBrokenLink);
-  if (broken !== undefined) say(`${broken.name} is a link without its target: no increment can depend on it`);
-  const found: MarkedEntry[] = [];
-  for (const files of newestChains(entries, target.name)) {
-    const last = await lastOf(target, files, key);
-    if (typeof last === "string") say(`${last}: no increment can follow it`);
-    else found.push(last);
-  }
-  return found;
-}
-
-/**
- * The last of the backups, or why no increment can follow it. Reads only the beginnings of a few, because this precedes each
- * increment. A restore takes one key for all of its backups.
- */
-async function lastOf(
-  target: BackupTarget,
-  files: readonly BackupEntry[],
-  key: CreateOptions["key"],
-): Promise<MarkedEntry | string> {
-  const last = files.at(-1)!;
-  let mark: MarkedEntry["mark"];
-  for (const entry of new Set([last, files[0]!, ...files.filter(({ bytes }) => bytes === 0)])) {
-    try {
-      if (entry === last) mark = (await readHistory(target, last, key)).markOf(last.revision);
-      else await (await openBackup(target, entry, key)).close();
-    } catch (error) {
-      return error instanceof MissingKeyError ? `${entry.name} is encrypted` : messageFrom(error);
-    }
-  }
-  return { ...last, mark };
 }
 
 /** The folder is created with the first backup. */

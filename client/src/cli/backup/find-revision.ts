@@ -51,7 +51,7 @@ export async function findRevision(
     const where = placeOfCluster(entries, target.name, own);
     throw new BackupError(`${where} doesn't reach back to ${new Date(timeMs).toISOString()}: ${since}`);
   }
-  const readNotes = async (entry: BackupEntry) => (await readHistory(target, entry, key)).notes;
+  const readNotes = async (entry: BackupEntry) => (await readHistory(target, entry, key)).history.notes;
   const base = own.findLast((entry) => entry.revision === reached && entry.timeMs <= timeMs)!;
   // These notes only serve to compare the clocks, so an error is ignored. A restore that needs this backup fails later.
   const baseNotes = await readNotes(base).catch(() => []);

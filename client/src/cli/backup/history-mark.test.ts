@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { create } from "@bufbuild/protobuf";
 import { type BackupTime, encodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
@@ -73,27 +75,53 @@ test("verify and restore name both histories if a full copy of one lies within a
   await expect(restoredParts(target)).rejects.toThrow(new RegExp(`${advice}$`));
 });
 
+/** Runs `--incremental` at a store that has revision 40 and these notes. */
+async function backUp(folder: string, pairs: Notes) {
+  const notes = pairs.map(([revision, timeMs]): BackupTime => ({ revision, timeMs }));
+  async function* readBackup({ afterRevision }: ReadBackupRequest) {
+    const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 40n, timeMs: 500n };
+    yield create(ReadBackupResponseSchema, { part: { case: "begin", value: begin } });
+    const times = { kind: sectionKinds.times, data: encodeTimes(notes) };
+    yield create(ReadBackupResponseSchema, { part: { case: "section", value: times } });
+    yield create(ReadBackupResponseSchema, { part: { case: "end", value: {} } });
+  }
+  const { url } = await replica({ readBackup });
+  return runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]);
+}
+
 test.each(increments)(
   "--incremental compares the last backup and a store with %s",
-  async (_, pairs, continues) => {
+  async (_, notes, continues) => {
     const { folder, target } = await targetWithCopy();
-    const notes = pairs.map(([revision, timeMs]): BackupTime => ({ revision, timeMs }));
-    async function* readBackup({ afterRevision }: ReadBackupRequest) {
-      const begin = { header: { clusterId: 0xc1n }, afterRevision, revision: 20n, timeMs: 500n };
-      yield create(ReadBackupResponseSchema, { part: { case: "begin", value: begin } });
-      const times = { kind: sectionKinds.times, data: encodeTimes(notes) };
-      yield create(ReadBackupResponseSchema, { part: { case: "section", value: times } });
-      yield create(ReadBackupResponseSchema, { part: { case: "end", value: {} } });
-    }
-    const { url } = await replica({ readBackup });
-    const run = await runCli(["--endpoints", url, "backup", "create", folder, "--incremental"]);
-    expect(run).toMatchObject({
+    expect(await backUp(folder, notes)).toMatchObject({
       code: 0,
       stderr: continues ? "" : expect.stringContaining("another history"),
     });
     expect(await target.list()).toMatchObject([
       { revision: 10 },
-      { afterRevision: continues ? 10 : 0, revision: 20 },
+      { afterRevision: continues ? 10 : 0, revision: 40 },
     ]);
   },
 );
+
+test.each(increments)(
+  "--incremental checks a chain of an earlier version, whose first increment has %s",
+  async (_, notes, continues) => {
+    const { folder, target } = await targetWithCopy();
+    await writeBackup(target, { afterRevision: 10, revision: 20 }, notes);
+    await writeBackup(target, { afterRevision: 20, revision: 30 }, notes);
+    expect((await backUp(folder, notes)).stderr).toEqual(
+      continues ? "" : expect.stringContaining("another history"),
+    );
+    expect((await target.list()).at(-1)).toMatchObject({ afterRevision: continues ? 30 : 0 });
+    expect(await runCli(["backup", "verify", folder])).toMatchObject({ code: 0 });
+  },
+);
+
+test("--incremental reads the increments of a chain only once", async () => {
+  const { folder, target } = await targetWithCopy();
+  await writeBackup(target, { afterRevision: 10, revision: 20 });
+  await backUp(folder, []);
+  writeFileSync(join(folder, (await target.list())[1]!.name), "unreadable");
+  expect(await backUp(folder, [])).toMatchObject({ code: 0, stderr: "" });
+});

@@ -1,3 +1,4 @@
+import type { BackupHeader } from "./format/header.ts";
 import { BackupHistory } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -8,7 +9,7 @@ export async function readHistory(
   target: BackupTarget,
   entry: BackupEntry,
   key: Uint8Array | undefined,
-): Promise<BackupHistory> {
+): Promise<{ readonly header: BackupHeader; readonly history: BackupHistory }> {
   const history = new BackupHistory();
   const reader = await openBackup(target, entry, key);
   for await (const block of reader.blocks()) {
@@ -16,5 +17,5 @@ export async function readHistory(
     if (block.type === "changes") break;
     history.add(block);
   }
-  return history;
+  return { header: reader.header, history };
 }

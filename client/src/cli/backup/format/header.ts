@@ -26,6 +26,8 @@ export interface BackupHeader {
   readonly clusterVersion: number;
   /** The program that wrote the file. */
   readonly writtenBy: string;
+  /** Whether the writer of an increment has found no other history in the backups that it continues. */
+  readonly historyChecked?: boolean;
   readonly compression: Compression;
   /** Undefined if the blocks are not encrypted. */
   readonly encryption?: BackupEncryption;
