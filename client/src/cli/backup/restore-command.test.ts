@@ -257,9 +257,29 @@ test.each([
   await writeBackup(target, { afterRevision, revision: 10, timeMs });
   const result = { clusterId: "c2", memberId: "a1", revision: "30", keys: 20, leases: 0 };
   vi.mocked(restoreParts).mockResolvedValueOnce(result);
-  const expected = { code: 0, stderr: warns ? expect.stringContaining("add --revision 10") : "" };
+  const expected = { code: 0, stderr: warns ? expect.stringContaining("restore with --revision 10") : "" };
   expect(await runCli(["restore", folder])).toMatchObject(expected);
   expect(await runCli(["backup", "verify", folder])).toMatchObject(expected);
+});
+
+test.each([
+  ["warns of an earlier", "1970-01-01T01:00:01Z", true],
+  ["ignores a later", "1970-01-01T00:00:01Z", false],
+])("a restore to a time %s full copy of a store that was set back", async (_, time, warns) => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 20 });
+  await writeBackup(target, { afterRevision: 0, revision: 10, timeMs: 3_600_000 });
+  vi.mocked(restoreParts).mockResolvedValueOnce({
+    clusterId: "c2",
+    memberId: "a1",
+    revision: "30",
+    keys: 20,
+    leases: 0,
+  });
+  expect(await runCli(["restore", folder, "--time", time])).toMatchObject({
+    code: 0,
+    stderr: warns ? expect.stringContaining("restore with --revision 10") : "",
+  });
 });
 
 test("the revision is raised above that of a backup which --without leaves out, since clients have seen it", async () => {

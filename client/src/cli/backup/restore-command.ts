@@ -182,7 +182,7 @@ export async function openBackups(
       `${plan.gap}: the newer increments can't be used, and revision ${plan.revision} is restored`,
     );
   }
-  const warning = revision === undefined ? setBackWarning(entries, plan) : undefined;
+  const warning = asked === undefined ? setBackWarning(entries, plan, timeMs) : undefined;
   if (warning !== undefined) context.progress(warning);
   const from = plan.files[0]!.clusterId;
   return {
