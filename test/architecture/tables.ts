@@ -175,6 +175,7 @@ export const folders: readonly Folder[] = [
     imports: [
       ...boundary,
       ...contract,
+      "proto/src/backup",
       "proto/src/program",
       "replica/src/tracing/trace-parent.ts",
       "replica/src/apply",

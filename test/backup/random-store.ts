@@ -164,7 +164,7 @@ export class RandomStore extends Replica {
   }
 
   /** Puts a key at the present time. */
-  write(key: string, value: string): void {
+  putNow(key: string, value: string): void {
     while (this.#unfinished !== undefined) this.#step(this.#unfinished);
     const put = { ...this.#put(), key: Buffer.from(key), value: Buffer.from(value), lease: 0n };
     this.#apply("normal", this.#encode([put]));

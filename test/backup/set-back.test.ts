@@ -1,6 +1,8 @@
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { expect, onTestFinished, test } from "vitest";
+import { FolderTarget } from "../../client/src/cli/backup/targets/folder-target.ts";
 import { runCli } from "../../client/src/testing/cli-run.ts";
+import { restoredParts } from "../../client/src/testing/restored-parts.ts";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
 import { RandomStore } from "./random-store.ts";
 import { serveBackups } from "./serve-backups.ts";
@@ -58,13 +60,37 @@ test.each([
   async (_, value, written) => {
     const backUp = incrementsInto(newFolder());
     const [lost, setBack] = [storeFromSnapshot(), storeFromSnapshot()];
-    lost.write("differs", "a");
-    setBack.write("differs", value);
+    lost.putNow("differs", "a");
+    setBack.putNow("differs", value);
     for (const store of [lost, setBack]) {
-      for (let beat = 0; beat < 3; beat++) store.write("heartbeat", "");
+      for (let beat = 0; beat < 3; beat++) store.putNow("heartbeat", "");
     }
     expect(await backUp(lost)).toMatchObject({ code: 0 });
-    setBack.write("later", "");
+    setBack.putNow("later", "");
     expect(await backUp(setBack)).toMatchObject({ code: 0, stdout: expect.stringContaining(written) });
+  },
+);
+
+test.each([
+  ["the same history", "a", true],
+  ["another history", "b", false],
+])(
+  "verify and restore compare an increment with a full copy of %s that lies within it",
+  async (_, value, continues) => {
+    const folder = newFolder();
+    const backUp = incrementsInto(folder);
+    const [lost, setBack] = [storeFromSnapshot(), storeFromSnapshot()];
+    await backUp(lost);
+    // Transactions, leases and deletions come before the write that may differ.
+    for (const store of [lost, setBack]) store.change(40);
+    lost.putNow("differs", "a");
+    setBack.putNow("differs", value);
+    for (const store of [lost, setBack, lost]) store.putNow("heartbeat", "");
+    expect((await backUp(lost)).stdout).toContain("the changes after revision");
+    await serveBackups(setBack, (url) => runCli(["--endpoints", url, "backup", "create", folder]));
+    expect(await runCli(["backup", "verify", folder])).toMatchObject({ code: continues ? 0 : 1 });
+    const restored = restoredParts(new FolderTarget(folder));
+    if (continues) await restored;
+    else await expect(restored).rejects.toThrow("different histories");
   },
 );

@@ -29,7 +29,7 @@ export interface BackupTime {
   readonly timeMs: number;
 }
 
-/** A CRC-32 of the changes of `count` revisions, the last of which is `revision`. */
+/** A checksum of the changes of `count` revisions, the last of which is `revision`. */
 export interface Fingerprint {
   readonly revision: number;
   readonly count: number;

@@ -19,12 +19,12 @@ test("fingerprints keep their values, because stored backups are compared with t
   expect(historyFingerprints(storeWith(["a", "b", "c"]), 3)).toMatchInlineSnapshot(`
     [
       {
-        "checksum": 1165812327,
+        "checksum": 1878754226,
         "count": 1,
         "revision": 3,
       },
       {
-        "checksum": 2340958815,
+        "checksum": 3666033071,
         "count": 2,
         "revision": 3,
       },

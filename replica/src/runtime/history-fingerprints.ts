@@ -1,37 +1,33 @@
-import { crc32 } from "node:zlib";
+import {
+  FINGERPRINT_MAX_REVISIONS,
+  fingerprintsOf,
+  RevisionChecksum,
+} from "@rstore/proto/backup/fingerprints";
 import type { Fingerprint } from "@rstore/proto/backup/sections";
 import { contentOffsetOf } from "../mvcc/records.ts";
 import type { Store } from "../mvcc/store.ts";
 
-/** Part of the backup format: checksums that were made with other limits would differ for the same history. */
-const REVISION_MAX = { changes: 256, bytes: 256 * 1024 } as const;
-
 /** No further revision is read after these totals, because the event loop waits meanwhile. */
-const TOTAL_MAX = { revisions: 64, changes: 1024, bytes: 1024 * 1024 } as const;
+const MAX_CHANGES = 1024;
+const MAX_BYTES = 1024 * 1024;
 
-/**
- * Checksums of the last 1, 2, 4, … revisions up to `revision`. The long ones tell more. The short ones can still be compared
- * after a compaction.
- */
+/** The fingerprints of a revision, as far as its history is not compacted. */
 export function historyFingerprints(
   store: Pick<Store, "changesKeptFrom" | "visitChanges">,
   revision: number,
 ): Fingerprint[] {
-  const fingerprints: Fingerprint[] = [];
-  const countMax = Math.min(TOTAL_MAX.revisions, revision - Math.max(1, store.changesKeptFrom) + 1);
-  let [checksum, changes, bytes] = [0, 0, 0];
-  for (let count = 1; count <= countMax && changes < TOTAL_MAX.changes && bytes < TOTAL_MAX.bytes; count++) {
-    const wanted = revision - count + 1;
-    const [changesEnd, bytesEnd] = [changes + REVISION_MAX.changes, bytes + REVISION_MAX.bytes];
-    store.visitChanges({ main: wanted, sub: 0 }, (main, _sub, record) => {
-      if (main !== wanted) return false;
-      const content = record.subarray(contentOffsetOf(record));
-      checksum = crc32(content, checksum);
-      changes++;
-      bytes += content.length;
-      return changes < changesEnd && bytes < bytesEnd;
-    });
-    if (Number.isInteger(Math.log2(count))) fingerprints.push({ revision, count, checksum });
+  const checksums: RevisionChecksum[] = [];
+  const oldest = Math.max(1, store.changesKeptFrom, revision - FINGERPRINT_MAX_REVISIONS + 1);
+  let [changes, bytes] = [0, 0];
+  for (let main = revision; main >= oldest && changes < MAX_CHANGES && bytes < MAX_BYTES; main--) {
+    const checksum = new RevisionChecksum();
+    store.visitChanges(
+      { main, sub: 0 },
+      (found, _sub, record) => found === main && checksum.add(record.subarray(contentOffsetOf(record))),
+    );
+    checksums.push(checksum);
+    changes += checksum.changes;
+    bytes += checksum.bytes;
   }
-  return fingerprints;
+  return fingerprintsOf(revision, checksums);
 }

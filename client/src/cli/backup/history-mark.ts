@@ -6,6 +6,7 @@ import {
   sectionKinds,
 } from "@rstore/proto/backup/sections";
 import { BackupError } from "./backup-error.ts";
+import { Overlap } from "./overlap.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 
 /** A store that was set back, such as by a snapshot of its disk, repeats revisions with other changes under the same cluster id. */
@@ -27,11 +28,17 @@ export interface MarkedEntry extends BackupEntry {
   readonly mark?: HistoryMark | undefined;
 }
 
-/** Collects what the sections of one backup tell about the history of its store. */
+/** Collects what one backup tells about the history of its store. */
 export class BackupHistory {
   /** The times at which the store had some of the revisions. */
   readonly notes: BackupTime[] = [];
   readonly #fingerprints: Fingerprint[] = [];
+  /** Set if the backup before this increment ends within it. It needs the changes of the increment. */
+  readonly overlap: Overlap | undefined;
+
+  constructor(overlap?: Overlap) {
+    this.overlap = overlap;
+  }
 
   /** Ignores sections of other kinds. */
   add({ kind, data }: { readonly kind: number; readonly data: Uint8Array }): void {
@@ -42,7 +49,9 @@ export class BackupHistory {
   markOf(revision: number): HistoryMark {
     return {
       note: this.notes.findLast((note) => note.revision < revision),
-      fingerprints: this.#fingerprints.filter((fingerprint) => fingerprint.revision === revision),
+      fingerprints: [...this.#fingerprints, ...(this.overlap?.fingerprints ?? [])].filter(
+        (fingerprint) => fingerprint.revision === revision,
+      ),
     };
   }
 
@@ -61,6 +70,12 @@ export class BackupHistory {
 /** Compares each backup of a restore with the one before it. */
 export class HistoryCheck {
   #earlier: MarkedEntry | undefined;
+
+  /** An empty history for the next backup, which the caller fills and passes to `add`. */
+  historyFor({ afterRevision }: BackupEntry): BackupHistory {
+    const reached = this.#earlier?.revision ?? 0;
+    return new BackupHistory(afterRevision < reached ? new Overlap(afterRevision, reached) : undefined);
+  }
 
   /** Throws an OtherHistoryError if a restore would mix two histories. */
   add(entry: BackupEntry, history: BackupHistory): void {

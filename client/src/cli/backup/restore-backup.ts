@@ -8,7 +8,7 @@ import {
 import { OPTIONAL_KINDS_FROM } from "@rstore/proto/backup/sections";
 import type { CliIo } from "../context.ts";
 import { WrongKeyError } from "./backup-error.ts";
-import { BackupHistory, HistoryCheck } from "./history-mark.ts";
+import { HistoryCheck } from "./history-mark.ts";
 import { openBackup } from "./open-backup.ts";
 import type { RestorePlan } from "./plan-restore.ts";
 import { ReplicaTool } from "./replica-tool.ts";
@@ -29,12 +29,14 @@ export async function* readPlan(
   const check = new HistoryCheck();
   let reached = 0;
   for (const entry of files) {
-    const history = new BackupHistory();
+    const history = check.historyFor(entry);
     try {
       const reader = await openBackup(target, entry, key);
       for await (const block of reader.blocks()) {
-        if (block.type === "changes") yield { ...block, data: sliceChanges(block.data, reached, through) };
-        else if (block.kind >= OPTIONAL_KINDS_FROM) history.add(block);
+        if (block.type === "changes") {
+          history.overlap?.add(block.data);
+          yield { ...block, data: sliceChanges(block.data, reached, through) };
+        } else if (block.kind >= OPTIONAL_KINDS_FROM) history.add(block);
         // Each backup has these sections whole, so only those of the last one count.
         else if (entry === files.at(-1)) yield block;
       }

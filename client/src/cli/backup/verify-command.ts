@@ -6,7 +6,8 @@ import { plural } from "../plural.ts";
 import { BackupError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
-import { BackupHistory, HistoryCheck } from "./history-mark.ts";
+import type { BackupReader } from "./format/backup-reader.ts";
+import { type BackupHistory, HistoryCheck } from "./history-mark.ts";
 import { listEntries } from "./list-entries.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, CLUSTERS_SHOWN, clustersIn, planRestore, type RestorePlan } from "./plan-restore.ts";
@@ -19,11 +20,6 @@ import type { BackupTarget } from "./targets/target.types.ts";
 interface VerifyFlags {
   readonly cluster?: string;
   readonly encryptionKeyFile?: string;
-}
-
-interface Contents {
-  readonly leases: number;
-  readonly history: BackupHistory;
 }
 
 /** Reads every backup of a cluster, and reports what a restore would make of them. */
@@ -57,9 +53,12 @@ export async function verifyBackups(
   // The needed backups come last, in the order of a restore.
   for (const entry of [...entries.filter((entry) => !needed.has(entry)), ...plan.files]) {
     try {
-      const contents = await verifyBackup(target, entry, key, (read) => progress.show(bytes + read));
-      if (entry === plan.files.at(-1)) leases = contents.leases;
-      if (needed.has(entry)) check.add(entry, contents.history);
+      const history = check.historyFor(entry);
+      const found = await verifyBackup(await openBackup(target, entry, key), entry, history, (read) =>
+        progress.show(bytes + read),
+      );
+      if (entry === plan.files.at(-1)) leases = found;
+      if (needed.has(entry)) check.add(entry, history);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       damaged.set(entry, error.message);
@@ -110,20 +109,20 @@ async function deletedAmong(entries: readonly BackupEntry[], target: BackupTarge
   return entries.filter(({ name }) => !names.has(name));
 }
 
-/** Decodes everything in a backup. Throws a BackupError. */
+/** Decodes everything in a backup, fills `history`, and returns the number of leases. Throws a BackupError. */
 async function verifyBackup(
-  target: BackupTarget,
+  reader: BackupReader,
   entry: BackupEntry,
-  key: Uint8Array | undefined,
+  history: BackupHistory,
   progress: (bytes: number) => void,
-): Promise<Contents> {
-  const reader = await openBackup(target, entry, key);
+): Promise<number> {
   const order = new ChangeOrder(entry);
-  const history = new BackupHistory();
   let leases = 0;
   for await (const block of reader.blocks()) {
-    if (block.type === "changes") order.check(block.data);
-    else if (block.kind === sectionKinds.leases) leases += decodeLeases(block.data).length;
+    if (block.type === "changes") {
+      order.check(block.data);
+      history.overlap?.add(block.data);
+    } else if (block.kind === sectionKinds.leases) leases += decodeLeases(block.data).length;
     else history.add(block);
     progress(reader.bytesRead);
   }
@@ -132,7 +131,7 @@ async function verifyBackup(
       `${entry.name} can't be used: ${reader.changes - order.changes} changes are missing`,
     );
   }
-  return { leases, history };
+  return leases;
 }
 
 /** Checks that changes ascend within the revisions of their backup. */
