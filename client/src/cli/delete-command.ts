@@ -108,7 +108,7 @@ async function deleteInSteps(
       for (const keyValue of step.previous) previous.push(keyValue);
       if (performance.now() - toldMs < progressIntervalMs) continue;
       toldMs = performance.now();
-      context.progress(`${deleted} ${plural(deleted, "key")} deleted`);
+      context.progress(`${deleted} ${plural(deleted, "key")} deleted so far`);
     }
   } catch (error) {
     if (deleted === 0n || !(error instanceof RstoreError)) throw error;
