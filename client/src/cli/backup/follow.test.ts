@@ -421,6 +421,22 @@ it("the newest full copy is a problem as long as it has another key than the inc
   await eventually(() => expect(state.report.problem).toBeUndefined());
 });
 
+it("a full copy with another key does not replace the copy that the increments need", async () => {
+  const target = new MemoryTarget();
+  const copy = { clusterId: "00000000000000c1", afterRevision: 0, bytes: 1 };
+  target.entries.push(
+    { ...copy, name: "own", revision: 1, timeMs: 1 },
+    { ...copy, name: "other", revision: 3, timeMs: 3 },
+    { ...copy, name: "1-5", afterRevision: 1, revision: 5, timeMs: Date.now() },
+  );
+  target.keys.set("other", Buffer.alloc(32, 2));
+  const listed = vi.spyOn(target, "list");
+  const options = { target, keepMs: 60_000, checkEveryMs: 1, key: Buffer.alloc(32, 1) };
+  await follow(new Source(), 3_600_000, Date.now(), options);
+  await eventually(() => expect(listed.mock.calls.length).toBeGreaterThan(3));
+  expect(target.names).toContain("own");
+});
+
 it("a follower without a key warns when an encrypted full copy appears", async () => {
   const { said, state } = await followBesideEncrypted(undefined);
   await eventually(() => expect(said).toEqual([expect.stringMatching(/^other is encrypted, but/)]));

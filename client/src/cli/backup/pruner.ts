@@ -34,7 +34,8 @@ export class Pruner {
     if (entries.length === 0) return;
     state.listed(entries);
     this.#hasListed = true;
-    if (keepMs === undefined) return;
+    // Increments with another key than the newest full copy can only be restored with an earlier copy.
+    if (keepMs === undefined || state.keyProblem !== undefined) return;
     const own = entries.filter((entry) => entry.clusterId === clusterId);
     const warning = futureWarning(own);
     if (warning !== undefined) say(warning);
