@@ -194,6 +194,8 @@ export const limits = {
    */
   watchRevisionMaxBytes: 16 * 1024 * 1024,
   watchRevisionsMaxBytes: 256 * 1024 * 1024,
+  /** This many streams at once may exceed their share of `watchRevisionsMaxBytes`. */
+  watchLargeStreamsMax: 4,
   /** Removed members that lag behind are kept as peers for this long. */
   leaverMaxMs: 30_000,
   /** Entries that stay in the log below the durable applied index. */

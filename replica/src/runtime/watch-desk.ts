@@ -6,6 +6,7 @@ import type { Clock } from "./clock.ts";
 import type { ReplicaConfig } from "./config.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError, type WatchRequest, type WatchRequestTarget, type WatchStream } from "./replica-api.ts";
+import { RevisionRoom } from "./revision-room.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
 import { TIMER_MAX_MS } from "./setting-types.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -34,6 +35,7 @@ export class WatchDesk {
   readonly pacer: WatchPacer;
   readonly #parts: WatchDeskParts;
   readonly #watches: Watches;
+  readonly #revisionRoom: RevisionRoom;
   readonly #streams = new Set<OpenStream>();
   /** Streams that wait for the answer to `requestProgress`. */
   readonly #asking = new Set<OpenStream>();
@@ -44,6 +46,7 @@ export class WatchDesk {
     const { machine, limits } = parts;
     this.#parts = parts;
     this.pacer = new WatchPacer(parts.clock, limits);
+    this.#revisionRoom = new RevisionRoom(limits);
     this.#watches = new Watches(machine.store, { messageMaxBytes: limits.watchMessageMaxBytes });
   }
 
@@ -59,13 +62,11 @@ export class WatchDesk {
     const { targets, progressIntervalMs } = request;
     this.#refuseTooMany(0, targets.length);
     const { config, limits } = this.#parts;
-    const { watchMessageMaxBytes, watchRevisionMaxBytes } = limits;
-    const shareOf = (bytes: number): number => bytes / this.#streams.size;
-    const revisionMaxBytes = (): number =>
-      Math.max(watchMessageMaxBytes, Math.min(watchRevisionMaxBytes, shareOf(limits.watchRevisionsMaxBytes)));
+    const revisionMaxBytes = (call: WatchCall, neededBytes: number): number =>
+      this.#revisionRoom.maxBytes(call, neededBytes, this.#streams.size);
     const stream = new OpenStream(this, request, {
-      maxBytes: () => Math.min(limits.watchStreamMaxBytes, shareOf(limits.watchStreamsMaxBytes)),
-      messageMaxBytes: watchMessageMaxBytes,
+      maxBytes: () => Math.min(limits.watchStreamMaxBytes, limits.watchStreamsMaxBytes / this.#streams.size),
+      messageMaxBytes: limits.watchMessageMaxBytes,
       ...(request.isInteractive && { revisionMaxBytes }),
     });
     this.#streams.add(stream);
@@ -134,6 +135,7 @@ export class WatchDesk {
 
   closed(stream: OpenStream): void {
     this.#watches.remove(stream.call);
+    this.#revisionRoom.forget(stream.call);
     this.#streams.delete(stream);
     this.#asking.delete(stream);
   }

@@ -39,9 +39,10 @@ export interface WatchCallOptions {
   readonly messageMaxBytes: number;
   /**
    * Each revision up to this size is sent in one output, and no other output comes between the parts of a larger one.
-   * Undefined: revisions above `messageMaxBytes` are sent in parts, with outputs of other watches in between.
+   * Undefined: revisions above `messageMaxBytes` are sent in parts, with outputs of other watches in between. The
+   * limit may change, and may be raised for a call that needs more.
    */
-  readonly revisionMaxBytes?: () => number;
+  readonly revisionMaxBytes?: (call: WatchCall, neededBytes: number) => number;
   /** Called when there is an output to take. */
   readonly wake: () => void;
 }
@@ -66,10 +67,10 @@ export class WatchCall {
     return this.#options.revisionMaxBytes !== undefined;
   }
 
-  /** A larger revision is sent in parts. */
-  get revisionMaxBytes(): number {
+  /** A larger revision is sent in parts. `neededBytes`: what a watch is about to hold of one. */
+  revisionMaxBytes(neededBytes = 0): number {
     const { revisionMaxBytes, messageMaxBytes } = this.#options;
-    return revisionMaxBytes === undefined ? messageMaxBytes : revisionMaxBytes();
+    return revisionMaxBytes === undefined ? messageMaxBytes : revisionMaxBytes(this, neededBytes);
   }
 
   /** The size of all events that the call holds, including those that its watches still collect. */
@@ -93,7 +94,9 @@ export class WatchCall {
     const maxBytes = this.#options.maxBytes();
     // The outputs of other watches are taken later, so they can't make space for this one.
     if (this.#outputs.openId === watch.target.id) return this.#outputs.bytes < maxBytes;
-    return this.#bytes < maxBytes + (isInRevision ? this.revisionMaxBytes : 0);
+    if (!isInRevision) return this.#bytes < maxBytes;
+    // Only the taking of an output resumes a watch. So the watch that holds all events goes on, even if the limits shrink.
+    return this.#bytes === watch.bytes || this.#bytes < maxBytes + this.revisionMaxBytes();
   }
 
   /** Removes the watches from `parked` that can continue, because the caller has taken enough outputs. */

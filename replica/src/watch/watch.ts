@@ -62,6 +62,11 @@ export class Watch {
     return this.target.progressFrom ?? this.target.start - 1;
   }
 
+  /** The size of the events that the call has not received yet. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Whether the watch holds events of this revision. */
   isGathering(revision: number): boolean {
     return Number(this.#events.at(-1)?.keyValue.modRevision) === revision;
@@ -71,7 +76,8 @@ export class Watch {
   gather(event: WatchEvent, messageMaxBytes: number): void {
     if (!this.isGathering(Number(event.keyValue.modRevision))) this.#earlierEvents = this.#events.length;
     if (this.#bytes + event.bytes > messageMaxBytes) this.handEarlier();
-    if (this.#bytes + event.bytes > this.call.revisionMaxBytes) this.hand(true);
+    const neededBytes = this.#bytes + event.bytes;
+    if (neededBytes > this.call.revisionMaxBytes(neededBytes)) this.hand(true);
     this.#events.push(event);
     this.#bytes += event.bytes;
     this.call.reserve(event.bytes);
