@@ -1536,11 +1536,12 @@ spec:
                   required:
                     - clusterId
                     - memberId
-                foreignClaims:
-                  description: UIDs of claims that had data of another cluster when their replica last answered. If an adoption finds several clusters, the claims of all are listed. The operator deletes them only in a recovery that a person has confirmed.
+                foreignSlots:
+                  description: Slots that had data of another cluster when their replica last answered. If an adoption finds several clusters, the slots of all are listed. The operator deletes their claims only in a recovery that a person has confirmed.
                   type: array
                   items:
-                    type: string
+                    type: integer
+                    format: int64
                 configurationIndex:
                   description: Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.
                   type: string
@@ -1554,14 +1555,15 @@ spec:
                         - DiskCopied
                         - LeaderOutdated
                       description: The reason of `Degraded`.
-                    claims:
+                    slots:
                       type: array
                       items:
-                        type: string
-                      description: UIDs of the claims. With `LeaderOutdated`, the first has the old copy.
+                        type: integer
+                        format: int64
+                      description: The slots of the disks. With `LeaderOutdated`, the first has the old copy.
                   required:
                     - reason
-                    - claims
+                    - slots
                 restore:
                   type: object
                   properties:
@@ -1814,7 +1816,7 @@ spec:
                       type: array
                       items:
                         type: string
-                      description: UIDs of older claims, which are never deleted with the new members.
+                      description: UIDs of older claims, which are never deleted with the new members. If one of them is gone, all claims are kept.
                   required:
                     - generation
                     - target

@@ -7,8 +7,10 @@ import {
   adviceFor,
   clusterIdsOf,
   givesNoStatus,
+  indicesOf,
   isConfigured,
   isRefused,
+  mayKeepData,
   orderedSlots,
   recordedVoters,
   reportedId,
@@ -57,11 +59,8 @@ function newerThanLeader(view: View): readonly Slot[] {
   const hasGoneBack = configuration.index < BigInt(view.input.status.configurationIndex ?? 0);
   const unknown = recordedVoters(view).filter(({ id }) => hasGoneBack && !isConfigured(view, id));
   return orderedSlots(view).filter((slot) => {
-    const { index, claim, report } = slot;
-    if (isUnread(slot)) {
-      const hasData = claim?.deleting === false && claim.isUnbound !== true;
-      return hasData && unknown.some(({ id }) => view.slotOf(id) === index);
-    }
+    const { index, report } = slot;
+    if (isUnread(slot)) return mayKeepData(slot) && unknown.some(({ id }) => view.slotOf(id) === index);
     return (
       report.kind === "member" &&
       !isConfigured(view, report.memberId) &&
@@ -72,7 +71,8 @@ function newerThanLeader(view: View): readonly Slot[] {
 
 /**
  * The next value of `status.diskConflict`. A conflict shows only while its replicas answer. Without this record, the
- * restart of one pod would let the plan go on with the other disks.
+ * restart of one pod would let the plan go on with the other disks. It names slots, because a claim that is restored
+ * with its data has a new UID.
  */
 export function diskConflictOf(view: View): DiskConflict | undefined {
   const { status } = view.input;
@@ -81,7 +81,7 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
   // An old copy can be detected only while its replica leads, so the record must outlast an election.
   const awaitsLeader = status.diskConflict?.reason === "LeaderOutdated" && view.configuration === undefined;
   if (recorded.some(isUnread) || (awaitsLeader && recorded.length > 0)) {
-    return { reason: status.diskConflict!.reason, claims: claimsOf(recorded) };
+    return { reason: status.diskConflict!.reason, slots: indicesOf(recorded) };
   }
   if (clusterIdsOf(view.input).length > 1) return undefined;
   // Blank copies and refused copies need no record: neither has writes that the majority lacks.
@@ -89,11 +89,11 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
     .filter((slots) => !hasOneAcceptedCopy(slots))
     .flat()
     .filter(({ report }) => report.kind === "member");
-  if (copies.length > 0) return { reason: "DiskCopied", claims: claimsOf(copies) };
+  if (copies.length > 0) return { reason: "DiskCopied", slots: indicesOf(copies) };
   const newer = newerThanLeader(view);
   const leader = view.slotHolding(view.configuration?.leader ?? "");
   if (newer.length === 0 || leader === undefined) return undefined;
-  return { reason: "LeaderOutdated", claims: claimsOf([leader, ...newer]) };
+  return { reason: "LeaderOutdated", slots: indicesOf([leader, ...newer]) };
 }
 
 /** Reports a recorded conflict that can't be checked now. */
@@ -102,7 +102,7 @@ export function explainUnreadConflict(view: View): readonly Finding[] {
   const unread = slots.filter(isUnread);
   if (unread.length === 0) return [];
   const { reason } = view.input.status.diskConflict!;
-  const indices = slots.map(({ index }) => index);
+  const indices = indicesOf(slots);
   const wait = `Nothing is changed until the operator gets an answer from ${slotsOf(view, unread)}`;
   const [old, ...newer] = indices;
   const message =
@@ -114,11 +114,6 @@ export function explainUnreadConflict(view: View): readonly Finding[] {
 
 function isUnread(slot: Slot): boolean {
   return givesNoStatus(slot) || slot.report.kind === "damaged";
-}
-
-/** A UID can occur twice, because the copy of a local directory has the UID of its original. */
-function claimsOf(slots: readonly Slot[]): readonly string[] {
-  return slots.flatMap(({ claim }) => claim?.uid ?? []);
 }
 
 /** Reports members that have a second process outside of the store. The operator learns of it from the refused replica. */
@@ -146,8 +141,5 @@ export function hasOneAcceptedCopy(copies: readonly Slot[]): boolean {
 }
 
 function slotsOf(view: View, slots: readonly Slot[]): string {
-  return describeSlots(
-    view,
-    slots.map(({ index }) => index),
-  );
+  return describeSlots(view, indicesOf(slots));
 }

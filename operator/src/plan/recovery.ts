@@ -14,6 +14,7 @@ import {
   clusterIdsOf,
   hasLostDirectory,
   hasLostStore,
+  indicesOf,
   isDataGoing,
   orderedSlots,
   recordedVoters,
@@ -231,10 +232,6 @@ function updateMute(view: View, mute: readonly Slot[]): readonly Step[] {
     return [{ kind: "restartSlot", slot, replicaUid: replica.uid, how: "delete", reason }];
   });
   return restarts.length === 0 ? [] : [...maybeSetTemplate(view, reason), ...restarts];
-}
-
-function indicesOf(slots: readonly Slot[]): readonly number[] {
-  return slots.map(({ index }) => index);
 }
 
 export function recovering(message: string): Finding {

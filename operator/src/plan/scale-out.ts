@@ -105,7 +105,7 @@ function planLeftovers(view: View, reached: number): Growth {
   const { scaleOut } = status;
   if (scaleOut === undefined) return { wanted: spec.replicas, record: undefined };
   const isLeft = (slot: Slot): boolean =>
-    slot.index >= reached && (slot.replica !== undefined || slot.kept || isMadeClaim(scaleOut, slot));
+    slot.index >= reached && (slot.replica !== undefined || slot.kept || isMadeClaim(view, scaleOut, slot));
   if (!orderedSlots(view).some(isLeft)) {
     const reason = "the scale-out has ended, and nothing is left to clean up";
     return {
@@ -132,7 +132,7 @@ function keepPossibleVoters(view: View, growth: Growth): Growth {
   const claims = (view.input.status.change?.voters ?? [])
     .filter((id) => !isConfigured(view, id))
     .flatMap((id) => view.slotHolding(id) ?? [])
-    .filter((slot) => isMadeClaim(growth.record, slot))
+    .filter((slot) => isMadeClaim(view, growth.record, slot))
     .flatMap(({ claim }) => claim?.uid ?? []);
   if (growth.record === undefined || claims.length === 0) return growth;
   const record = { ...growth.record, keptClaims: [...growth.record.keptClaims, ...claims] };
@@ -141,9 +141,14 @@ function keepPossibleVoters(view: View, growth: Growth): Growth {
   return { ...growth, record, steps };
 }
 
-/** Whether the slot's claim was made for a newcomer that never had a vote. */
-export function isMadeClaim(record: ScaleOutStatus | undefined, slot: Slot): boolean {
+/**
+ * Whether the slot's claim was made for a newcomer that never had a vote. False if one of the older claims is gone: that
+ * claim may have been restored with its data and a new UID.
+ */
+export function isMadeClaim({ input }: View, record: ScaleOutStatus | undefined, slot: Slot): boolean {
   if (record === undefined || slot.claim === undefined || slot.index < record.from) return false;
+  const present = input.slots.map(({ claim }) => claim?.uid);
+  if (record.keptClaims.some((uid) => !present.includes(uid))) return false;
   return !record.keptClaims.includes(slot.claim.uid);
 }
 
@@ -156,6 +161,6 @@ function claimsToKeep(view: View, from: number): readonly string[] {
   return orderedSlots(view)
     .filter(({ index }) => index >= from)
     .filter(({ report, claim }) => report.kind !== "blank" || recorded.includes(claim?.uid ?? ""))
-    .filter((slot) => !isMadeClaim(view.input.status.scaleOut, slot))
+    .filter((slot) => !isMadeClaim(view, view.input.status.scaleOut, slot))
     .flatMap(({ claim }) => (claim === undefined ? [] : [claim.uid]));
 }

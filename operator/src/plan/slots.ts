@@ -192,12 +192,12 @@ export function planLeftoverClaims(goal: Goal, record: ScaleOutStatus | undefine
     slot.replica === undefined &&
     !slot.kept &&
     !isClaimForeign(view, slot) &&
-    (whenScaled === "Delete" || isMadeClaim(record, slot)) &&
+    (whenScaled === "Delete" || isMadeClaim(view, record, slot)) &&
     membersAt(view, slot.index).length === 0 &&
     view.unslotted.length === 0;
   const slot = orderedSlots(view).toReversed().find(isLeft);
   if (slot?.claim === undefined) return {};
-  const reason = isMadeClaim(record, slot)
+  const reason = isMadeClaim(view, record, slot)
     ? `the volume in slot ${slot.index} belongs to a new member that never became a voter`
     : `slot ${slot.index} has no member any more, and spec.storage.whenScaled is Delete`;
   const { uid } = slot.claim;

@@ -52,10 +52,10 @@ function slotsOf(view: View, clusterId: string): readonly Slot[] {
 }
 
 /**
- * The next value of `status.foreignClaims`. The status has to remember these claims, because a replica that has ended
- * can't report its cluster. If the store has no cluster of its own yet, the claims of all clusters are listed.
+ * The next value of `status.foreignSlots`. The status has to remember these slots, because a replica that has ended
+ * can't report its cluster. If the store has no cluster of its own yet, the slots of all clusters are listed.
  */
-export function foreignClaimsOf(view: View): readonly string[] {
+export function foreignSlotsOf(view: View): readonly number[] {
   const { status } = view.input;
   // During a recovery the status still names the old cluster.
   const isMixed = clusterIdsOf(view.input).length > 1 && status.recovery?.startedTime === undefined;
@@ -63,7 +63,7 @@ export function foreignClaimsOf(view: View): readonly string[] {
     (report.kind === "member" || report.kind === "removed") && report.clusterId !== ownClusterId(status);
   return orderedSlots(view)
     .filter((slot) => isClaimForeign(view, slot) || (isMixed && reportsOther(slot)))
-    .flatMap(({ claim }) => claim?.uid ?? []);
+    .map(({ index }) => index);
 }
 
 /** Reports the claims of another cluster whose replicas no longer answer, as in a stopped store. */

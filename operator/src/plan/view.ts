@@ -158,10 +158,9 @@ export function clusterIdsOf(input: PlanInput): readonly string[] {
 }
 
 /** Whether the replica does not answer, and had the data of another cluster when it last did. */
-export function isClaimForeign({ input }: View, { claim, report }: Slot): boolean {
-  if (claim === undefined || claim.deleting) return false;
-  const isUnread = report.kind === "silent" || report.kind === "damaged";
-  return isUnread && input.status.foreignClaims?.includes(claim.uid) === true;
+export function isClaimForeign({ input }: View, slot: Slot): boolean {
+  const isUnread = slot.report.kind === "silent" || slot.report.kind === "damaged";
+  return isUnread && mayKeepData(slot) && input.status.foreignSlots?.includes(slot.index) === true;
 }
 
 /**
@@ -169,14 +168,15 @@ export function isClaimForeign({ input }: View, { claim, report }: Slot): boolea
  * Empty once a person has resolved the conflict by deleting the old copy, or all disks but one.
  */
 export function slotsInConflict(view: View): readonly Slot[] {
-  const { reason, claims = [] } = view.input.status.diskConflict ?? {};
-  const slots = [...new Set(claims)].flatMap((uid) =>
-    orderedSlots(view).filter(
-      (slot) => slot.claim?.uid === uid && !isDiskGoing(slot) && slot.report.kind !== "blank",
-    ),
-  );
-  const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.claim?.uid !== claims[0];
+  const { reason, slots: recorded = [] } = view.input.status.diskConflict ?? {};
+  const slots = recorded.flatMap((index) => view.slot(index) ?? []).filter(mayKeepData);
+  const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.index !== recorded[0];
   return slots.length < 2 || isOldCopyGone ? [] : slots;
+}
+
+/** Whether the slot has a claim that is not deleted, and not known to be without data. */
+export function mayKeepData({ claim, report }: Slot): boolean {
+  return claim?.deleting === false && claim.isUnbound !== true && report.kind !== "blank";
 }
 
 /** Whether the replica does not answer, or answers only with its identity. */
@@ -239,6 +239,10 @@ export function isNodeLost({ input }: View, node: NodeState): boolean {
 
 export function orderedSlots(view: View): readonly Slot[] {
   return [...view.input.slots].sort((a, b) => a.index - b.index);
+}
+
+export function indicesOf(slots: readonly Slot[]): readonly number[] {
+  return slots.map(({ index }) => index);
 }
 
 /** The advice of the store's platform. */

@@ -27,25 +27,27 @@ it("proposes no recovery while a disk of another cluster could be chosen", () =>
   expect(statusFrom(mixed, plan(mixed), input.status).recovery).toBeUndefined();
 });
 
-function foreignClaimsAfter(scenario: Scenario): readonly string[] | undefined {
+function foreignSlotsAfter(scenario: Scenario): readonly number[] | undefined {
   const input = inputFromScenario(scenario);
-  return statusFrom(input, plan(input), input.status).foreignClaims;
+  return statusFrom(input, plan(input), input.status).foreignSlots;
 }
 
 it("records the claims of another cluster, and those of all clusters before an adoption", () => {
   const slots = [{ says: "member a" }, { says: "foreign x" }, { says: "blank c" }];
-  expect(foreignClaimsAfter({ slots })).toEqual(["claim-1"]);
+  expect(foreignSlotsAfter({ slots })).toEqual([1]);
   const input = { ...inputFromScenario({ slots }), status: {} };
-  expect(statusFrom(input, plan(input), {}).foreignClaims).toEqual(["claim-0", "claim-1"]);
+  expect(statusFrom(input, plan(input), {}).foreignSlots).toEqual([0, 1]);
 });
 
 it.each([
-  ["stays while its replica is stopped", { replica: "none" }, ["claim-0"]],
-  ["ends when the claim is replaced", { claim: "new" }, undefined],
+  ["stays while its replica is stopped", { replica: "none" }, [0]],
+  ["stays when the claim is restored with another UID", { claim: "restored" }, [0]],
+  ["ends when the claim is deleted", { claim: "deleting" }, undefined],
+  ["ends when the claim is replaced by an empty one", { claim: "unbound" }, undefined],
   ["ends when the disk is blank", { says: "blank a" }, undefined],
   ["ends when the disk has the store's cluster", { says: "member a" }, undefined],
 ])("the record of a claim of another cluster %s", (_, slot, expected) => {
-  expect(foreignClaimsAfter({ status: { foreignClaims: ["claim-0"] }, slots: [slot] })).toEqual(expected);
+  expect(foreignSlotsAfter({ status: { foreignSlots: [0] }, slots: [slot] })).toEqual(expected);
 });
 
 it("records the index of the store's own committed configuration only", () => {
@@ -58,7 +60,7 @@ it("records the index of the store's own committed configuration only", () => {
   expect(indexAfter({ configuration: { voters: "a", index: 9 }, slots: [{ says: "foreign a" }] })).toBe("7");
 });
 
-const copies = { reason: "DiskCopied", claims: ["claim-0", "claim-1"] } as const;
+const copies = { reason: "DiskCopied", slots: [0, 1] } as const;
 const outdated = { ...copies, reason: "LeaderOutdated" } as const;
 const alone = { voters: "a", index: 1 };
 
@@ -71,26 +73,31 @@ it.each<[string, Scenario, object | undefined]>([
     outdated,
   ],
   [
-    "the same claims until the old copy leads again",
+    "the same slots until the old copy leads again",
     { status: { diskConflict: outdated }, slots: [{ says: "leaderless a" }, { says: "leaderless b" }] },
     outdated,
   ],
   [
     "no disk that has turned out to be blank",
     {
-      status: { diskConflict: { ...outdated, claims: ["claim-0", "claim-1", "claim-2"] } },
+      status: { diskConflict: { ...outdated, slots: [0, 1, 2] } },
       slots: [{ says: "member a" }, {}, { says: "blank c2" }],
     },
     outdated,
   ],
   [
-    "the same claims while one is silent",
+    "the same slots while one is silent",
     { status: { diskConflict: copies }, slots: [{ says: "member a" }, {}] },
     copies,
   ],
   [
-    "nothing after a local copy was moved away",
-    { status: { diskConflict: { ...copies, claims: ["same", "same"] } }, slots: [{ claim: "same" }, {}] },
+    "the same slots after their claims were restored with other UIDs",
+    { status: { diskConflict: copies }, slots: [{ says: "member a", claim: "x" }, { claim: "y" }] },
+    copies,
+  ],
+  [
+    "nothing after a copy was moved away",
+    { status: { diskConflict: copies }, slots: [{}, { claim: "none" }] },
     undefined,
   ],
 ])("status.diskConflict records %s", (_, scenario, expected) => {

@@ -5,7 +5,7 @@ import type { PlanInput } from "../plan/observation.ts";
 import type { Plan } from "../plan/plan.ts";
 import { proposeRecovery } from "../plan/recovery.ts";
 import { isDue } from "../plan/rolling-change.ts";
-import { foreignClaimsOf } from "../plan/two-clusters.ts";
+import { foreignSlotsOf } from "../plan/two-clusters.ts";
 import { type View, viewFromInput } from "../plan/view.ts";
 import { conditionsFrom } from "./conditions.ts";
 import { isConfigurationForeign, memberStatuses } from "./members.ts";
@@ -31,12 +31,12 @@ export function statusFrom(
   const {
     leader: _leader,
     rollingSince: _since,
-    foreignClaims: _claims,
+    foreignSlots: _foreign,
     diskConflict: _conflict,
     recovery: started,
     ...kept
   } = current;
-  const foreignClaims = foreignClaimsOf(view);
+  const foreignSlots = foreignSlotsOf(view);
   const configurationIndex = configurationIndexOf(view);
   const diskConflict = diskConflictOf(view);
   const recovery = started?.startedTime === undefined ? proposeRecovery(view) : started;
@@ -54,7 +54,7 @@ export function statusFrom(
     ...(settledReplicas === undefined ? {} : { settledReplicas }),
     ...(rollingSince === undefined ? {} : { rollingSince }),
     ...(recovery === undefined ? {} : { recovery }),
-    ...(foreignClaims.length === 0 ? {} : { foreignClaims }),
+    ...(foreignSlots.length === 0 ? {} : { foreignSlots }),
     ...(diskConflict === undefined ? {} : { diskConflict }),
     conditions,
   };

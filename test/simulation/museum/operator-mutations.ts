@@ -83,7 +83,7 @@ const guards: readonly Guard[] = [
     rule: "spec.storage.whenScaled",
     faults: ["E1"],
     file: "plan/slots.ts",
-    search: '    (whenScaled === "Delete" || isMadeClaim(record, slot)) &&\n',
+    search: '    (whenScaled === "Delete" || isMadeClaim(view, record, slot)) &&\n',
     replace: "",
   },
   {

@@ -78,11 +78,11 @@ export const statusSchema = z
       .object({ clusterId: id, memberId: id })
       .optional()
       .describe("The first member of the cluster. Written before its bootstrap."),
-    foreignClaims: z
-      .array(z.string())
+    foreignSlots: z
+      .array(count)
       .optional()
       .describe(
-        "UIDs of claims that had data of another cluster when their replica last answered. If an adoption finds several clusters, the claims of all are listed. The operator deletes them only in a recovery that a person has confirmed.",
+        "Slots that had data of another cluster when their replica last answered. If an adoption finds several clusters, the slots of all are listed. The operator deletes their claims only in a recovery that a person has confirmed.",
       ),
     configurationIndex: z
       .string()
@@ -93,9 +93,9 @@ export const statusSchema = z
     diskConflict: z
       .object({
         reason: z.enum(["DiskCopied", "LeaderOutdated"]).describe("The reason of `Degraded`."),
-        claims: z
-          .array(z.string())
-          .describe("UIDs of the claims. With `LeaderOutdated`, the first has the old copy."),
+        slots: z
+          .array(count)
+          .describe("The slots of the disks. With `LeaderOutdated`, the first has the old copy."),
       })
       .optional()
       .describe(
@@ -167,7 +167,9 @@ export const statusSchema = z
         retryTime: timestamp.optional(),
         keptClaims: z
           .array(z.string())
-          .describe("UIDs of older claims, which are never deleted with the new members."),
+          .describe(
+            "UIDs of older claims, which are never deleted with the new members. If one of them is gone, all claims are kept.",
+          ),
       })
       .optional()
       .describe("The scale-out that is in progress or was given up."),

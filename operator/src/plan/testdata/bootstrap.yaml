@@ -547,7 +547,7 @@ conditions:
 title: "before an adoption, a silent claim is not called that of another cluster"
 given:
   spec: { replicas: 1 }
-  status: { clusterId: null, foreignClaims: [ claim-0 ] }
+  status: { clusterId: null, foreignSlots: [ 0 ] }
   slots: [ { says: silent 5, replica: Starting } ]
 steps: []
 conditions:

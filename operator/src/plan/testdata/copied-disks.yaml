@@ -121,7 +121,7 @@ conditions:
 title: "a copy that has served clients is not deleted when its replica stops"
 given:
   spec: { replicas: 1, whenScaled: Delete }
-  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  status: { diskConflict: { reason: DiskCopied, slots: [ 0, 1 ] } }
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
   configuration: { voters: a }
 steps:
@@ -132,7 +132,7 @@ conditions:
 title: "the old copy gets no learner while a newer member restarts: its configuration would then seem the newer one"
 given:
   spec: { replicas: 3 }
-  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, claims: [ claim-0, claim-1 ] } }
+  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, slots: [ 0, 1 ] } }
   slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: blank c2 } ]
   configuration: { voters: a, index: 1 }
 steps: []
@@ -142,7 +142,7 @@ conditions:
 title: "the copies in a paused store are reported, and not started"
 given:
   spec: { replicas: 1, paused: true }
-  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  status: { diskConflict: { reason: DiskCopied, slots: [ 0, 1 ] } }
   slots: [ { says: silent 5, kept: false, replica: none }, { says: silent 5, kept: false, replica: none } ]
 steps: []
 conditions:
@@ -153,7 +153,7 @@ conditions:
 title: "a recorded conflict ends when only one of its claims is left"
 given:
   spec: { replicas: 1 }
-  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1 ] } }
+  status: { diskConflict: { reason: DiskCopied, slots: [ 0, 1 ] } }
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none, claim: deleting } ]
   configuration: { voters: a }
 steps: []
@@ -194,7 +194,7 @@ conditions:
 title: "a newer member that does not answer stays protected when the claim of another one is deleted"
 given:
   spec: { replicas: 3 }
-  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, claims: [ claim-0, claim-1, claim-2 ] } }
+  status: { settledReplicas: 3, diskConflict: { reason: LeaderOutdated, slots: [ 0, 1, 2 ] } }
   slots: [ { says: member a }, { says: silent 5, replica: Starting }, { says: blank c2, claim: new } ]
   configuration: { voters: a, index: 1 }
 steps: []
@@ -204,7 +204,7 @@ conditions:
 title: "the newer members go on when the claim of the old copy is deleted, although one of them does not answer"
 given:
   spec: { replicas: 5 }
-  status: { settledReplicas: 5, diskConflict: { reason: LeaderOutdated, claims: [ claim-1, claim-0, claim-2 ] } }
+  status: { settledReplicas: 5, diskConflict: { reason: LeaderOutdated, slots: [ 1, 0, 2 ] } }
   slots: [ { says: silent 5, kept: false, replica: none }, { says: blank b2, claim: new }, { says: member c }, { says: member d }, { says: member e } ]
   configuration: { voters: a b c d e, dead: a b }
 steps:
@@ -219,7 +219,7 @@ conditions:
 title: "one of three copies is deleted: a copy that does not answer is still kept"
 given:
   spec: { replicas: 1, whenScaled: Delete }
-  status: { diskConflict: { reason: DiskCopied, claims: [ claim-0, claim-1, claim-2 ] } }
+  status: { diskConflict: { reason: DiskCopied, slots: [ 0, 1, 2 ] } }
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
   configuration: { voters: a }
 steps:

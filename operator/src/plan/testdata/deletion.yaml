@@ -93,7 +93,7 @@ title: "Delete: claims of two clusters are kept, also if the store is stopped"
 given:
   deleting: true
   spec: { replicas: 2, paused: true, whenDeleted: Delete }
-  status: { foreignClaims: [ claim-1 ] }
+  status: { foreignSlots: [ 1 ] }
   slots: [ { says: silent 9, replica: none }, { says: silent 9, replica: none } ]
 steps:
   - "finishDeletion # claims are kept: they carry data of more than one cluster"
@@ -106,8 +106,8 @@ title: "Delete: a claim of another cluster that was replaced since keeps no clai
 given:
   deleting: true
   spec: { replicas: 1, whenDeleted: Delete }
-  status: { foreignClaims: [ earlier ] }
-  slots: [ { says: silent 9, replica: none } ]
+  status: { foreignSlots: [ 0 ] }
+  slots: [ { says: silent 9, replica: none, claim: unbound } ]
 steps:
   - "deleteClaim 0 claim-0 # the store is deleted, and spec.storage.whenDeleted is Delete"
 conditions:

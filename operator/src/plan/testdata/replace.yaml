@@ -1124,7 +1124,7 @@ conditions:
 title: "a damaged disk is kept if it had data of another cluster"
 given:
   spec: { replicas: 3 }
-  status: { foreignClaims: [ claim-2 ] }
+  status: { foreignSlots: [ 2 ] }
   configuration: { voters: a b }
   slots: [ { says: member a }, { says: member b }, { says: damaged, replica: CrashLoop } ]
 steps:

@@ -442,7 +442,7 @@ conditions:
 title: "whenScaled Delete keeps a claim that had data of another cluster"
 given:
   spec: { replicas: 1, whenScaled: Delete }
-  status: { foreignClaims: [ claim-1 ] }
+  status: { foreignSlots: [ 1 ] }
   configuration: { voters: a }
   slots: [ { says: member a }, { says: silent 9, replica: none } ]
 steps: []

@@ -431,3 +431,12 @@ steps:
   - "resetMember slot 3 d removed at 9 # member d was removed: its slot gets a new member"
 conditions:
   Progressing: "True ScalingOut: scale out from 3 to 4 replicas; new members are catching up: slot 3"
+---
+title: "an older claim that was restored with another UID is not deleted as that of a new member"
+given:
+  spec: { replicas: 1 }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:30:00.000Z", givenUp: 0, keptClaims: [ claim-1 ] } }
+  configuration: { voters: a }
+  slots: [ { says: member a }, { says: silent 5, replica: none, claim: restored } ]
+steps:
+  - "recordScaleOut null # the scale-out has ended, and nothing is left to clean up"
