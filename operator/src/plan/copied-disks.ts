@@ -2,7 +2,8 @@ import type { DiskConflict } from "../api/v1alpha1/types.ts";
 import { describeSlot } from "./membership.ts";
 import type { Slot } from "./observation.ts";
 import { type Finding, trouble } from "./outcome.ts";
-import { describeSlots, listSlots } from "./slots.ts";
+import { describeSlots, listSlots, startSlots } from "./slots.ts";
+import type { Step } from "./step.ts";
 import {
   adviceFor,
   clusterIdsOf,
@@ -94,6 +95,12 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
   const leader = view.slotHolding(view.configuration?.leader ?? "");
   if (newer.length === 0 || leader === undefined) return undefined;
   return { reason: "LeaderOutdated", slots: indicesOf([leader, ...newer]) };
+}
+
+/** Starts the replicas of a recorded conflict, so that a person can compare their keys. */
+export function startDisksInConflict(view: View): readonly Step[] {
+  const count = Math.max(-1, ...indicesOf(slotsInConflict(view))) + 1;
+  return startSlots(view, count, "the disk in this slot may have writes that the others lack");
 }
 
 /** Reports a recorded conflict that can't be checked now. */

@@ -6,6 +6,7 @@ import {
   explainOutdatedLeader,
   explainUnreadConflict,
   findOtherProcesses,
+  startDisksInConflict,
 } from "./copied-disks.ts";
 import { planDeletion } from "./deletion.ts";
 import { findDiskShortages, findFullStore } from "./full-store.ts";
@@ -121,8 +122,8 @@ function planAll(view: View): Outcome {
   const conflicts = findConflicts(view);
   if (conflicts.length > 0 && recovery?.startedTime === undefined) {
     // The documented commands to stop a store wait for the reason Paused.
-    const paused = input.spec.paused ? [explainPause(input, "nothing is changed")] : [];
-    return { findings: [...conflicts, ...paused] };
+    if (input.spec.paused) return { findings: [...conflicts, explainPause(input, "nothing is changed")] };
+    return { steps: startDisksInConflict(view), findings: conflicts };
   }
   const unread = explainUnreadConflict(view);
   if (input.spec.paused) return mergeOutcomes([planPaused(view), { findings: unread }]);

@@ -1,14 +1,15 @@
 import { ownClusterId } from "../api/v1alpha1/own-cluster-id.ts";
 import { timestampFromMilliseconds } from "../api/v1alpha1/timestamp.ts";
 import type { MemberHealth, MemberRole, MemberStatus } from "../api/v1alpha1/types.ts";
+import { diskConflictOf } from "../plan/copied-disks.ts";
 import type { ConfiguredMember, Slot } from "../plan/observation.ts";
 import { isConfigured, reportedId, type View, wasKeptUp } from "../plan/view.ts";
 
-/** Without a configuration of this store's cluster: the recorded members, with what their slots show. */
+/** Without an undisputed configuration: the recorded members, with what their slots show. */
 export function memberStatuses(view: View): readonly MemberStatus[] {
   const { configuration, input } = view;
   const before = input.status.members ?? [];
-  if (configuration === undefined || isConfigurationForeign(view)) {
+  if (configuration === undefined || isConfigurationDisputed(view)) {
     return before.map((member) => unconfirmed(view, member));
   }
   return configuration.members.map((member) => {
@@ -25,11 +26,15 @@ export function memberStatuses(view: View): readonly MemberStatus[] {
 }
 
 /**
- * Whether another cluster gave the configuration. Its members must not be recorded: without a leader, the recorded
- * members decide which slots are started and whether the majority is lost. During a recovery the status still names
- * the old cluster.
+ * Whether the configuration may come from a disk that a person will discard. Its members must not be recorded: without a
+ * leader, the recorded members decide which slots are started and whether the majority is lost.
  */
-export function isConfigurationForeign(view: View): boolean {
+export function isConfigurationDisputed(view: View): boolean {
+  return isConfigurationForeign(view) || diskConflictOf(view) !== undefined;
+}
+
+/** Whether another cluster gave the configuration. During a recovery the status still names the old cluster. */
+function isConfigurationForeign(view: View): boolean {
   const { status } = view.input;
   const clusterId = ownClusterId(status);
   if (clusterId === undefined || status.recovery?.startedTime !== undefined) return false;

@@ -105,6 +105,20 @@ it.each<[string, Scenario, object | undefined]>([
   expect(statusFrom(input, plan(input), input.status).diskConflict).toEqual(expected);
 });
 
+it.each<[string, Scenario]>([
+  ["an old copy leads", { slots: [{ says: "member a" }, { says: "leaderless b", configured: 7 }] }],
+  ["copies of the only voter serve", { slots: [{ says: "member a" }, { says: "member a" }] }],
+])("keeps the recorded members and their configuration index while %s", (_, scenario) => {
+  const before = inputFromScenario({ configuration: { voters: "a b", index: 7 } });
+  const status = statusFrom(before, plan(before), before.status);
+  const input = { ...inputFromScenario({ configuration: alone, ...scenario }), status };
+  expect(statusFrom(input, plan(input), status)).toMatchObject({
+    members: [{ id: "a" }, { id: "b" }],
+    configurationIndex: "7",
+    settledReplicas: 2,
+  });
+});
+
 it("does not name a notice as the reason why a store is not bootstrapped", () => {
   const scenario = inputFromScenario({ spec: { replicas: 1 }, slots: [{ says: "blank a" }] });
   const findings = [{ level: "notice", reason: "OtherStorageClass", message: "another class" }] as const;

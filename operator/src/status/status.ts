@@ -8,7 +8,7 @@ import { isDue } from "../plan/rolling-change.ts";
 import { foreignSlotsOf } from "../plan/two-clusters.ts";
 import { type View, viewFromInput } from "../plan/view.ts";
 import { conditionsFrom } from "./conditions.ts";
-import { isConfigurationForeign, memberStatuses } from "./members.ts";
+import { isConfigurationDisputed, memberStatuses } from "./members.ts";
 
 const OBSERVED_EVERY_SECONDS = 60;
 
@@ -85,14 +85,14 @@ function configurationIndexOf(view: View): string | undefined {
   const isOwn =
     status.clusterId !== undefined &&
     status.recovery?.startedTime === undefined &&
-    !isConfigurationForeign(view);
+    !isConfigurationDisputed(view);
   return isOwn && view.settled ? view.configuration?.index.toString() : undefined;
 }
 
 /** spec.replicas, if each of these slots has a voter and there are no other members. */
 function settledReplicasOf(view: View): number | undefined {
   const { replicas } = view.input.spec;
-  if (isConfigurationForeign(view)) return undefined;
+  if (isConfigurationDisputed(view)) return undefined;
   if (!view.settled || view.voters.length !== replicas || view.learners.length > 0) return undefined;
   const isFull = Array.from({ length: replicas }, (_, slot) => slot).every(
     (slot) => view.voterAt(slot) !== undefined,

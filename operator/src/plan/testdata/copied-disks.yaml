@@ -226,3 +226,14 @@ steps:
   - "startSlot 1 # the slot had a member"
 conditions:
   Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slot 1, or until only one of these disks is left"
+---
+title: "a newer member of a stopped store is started while the old copy leads"
+given:
+  spec: { replicas: 1 }
+  status: { configurationIndex: "7", diskConflict: { reason: LeaderOutdated, slots: [ 0, 1 ] }, members: [ { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: member a }, { says: silent 5, replica: none } ]
+  configuration: { voters: a, index: 1 }
+steps:
+  - "startSlot 1 # the disk in this slot may have writes that the others lack"
+conditions:
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1. Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
