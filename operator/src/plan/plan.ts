@@ -263,10 +263,12 @@ function planDisruption(
   return proposal === undefined || waits ? steps : [...steps, ...latchAndAct(view, proposal)];
 }
 
-/** Drops restarts that a replacement repeats later in its own order, and keeps one setTemplate. */
+/** Drops restarts that a replacement repeats later in its own order, and keeps one setTemplate, and one start for each slot. */
 function withoutRepeats(steps: readonly Step[]): readonly Step[] {
   return steps.filter((step, at) => {
     if (step.kind === "setTemplate") return steps.findIndex(({ kind }) => kind === step.kind) === at;
+    if (step.kind === "startSlot")
+      return steps.findIndex((other) => other.kind === step.kind && other.slot === step.slot) === at;
     if (step.kind !== "restartSlot") return true;
     const uid = step.replicaUid;
     return !steps.some((later, i) => i > at && later.kind === step.kind && later.replicaUid === uid);

@@ -179,13 +179,11 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
 }
 
 /**
- * Starts the wanted slots that have a disk and no process. Such a disk may be the copy of a member's disk that a person
- * kept while the store was stopped. undefined: there is no such slot.
+ * Starts every slot that has a disk and no process, so that no data is reported as lost while a disk is unread. Such a
+ * disk may be a copy that a person kept while the store was stopped. undefined: there is no such slot.
  */
 function startUnreadDisks(view: View, what: string): Outcome | undefined {
-  const unread = slotsWithDisks(view).filter(
-    (index) => index < view.input.spec.replicas && !view.slot(index)!.kept,
-  );
+  const unread = slotsWithDisks(view).filter((index) => !view.slot(index)!.kept);
   if (unread.length === 0) return undefined;
   const steps = startSlots(view, Math.max(...unread) + 1, "the disk in this slot may belong to a member");
   const message = `${what}. The data may still be in ${describeSlots(view, unread)}, which the operator checks now`;

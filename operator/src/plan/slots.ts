@@ -56,20 +56,20 @@ function memberSlots(view: View): readonly number[] {
 /** While the configuration is unknown, starts the replicas that existed before, and no new ones. */
 export function planKnownProcesses(view: View): Outcome {
   const { spec, status } = view.input;
-  // A leader on an old copy of its disk reports too few members, but does not lower `settledReplicas`.
-  const settled = Math.min(status.settledReplicas ?? 0, spec.replicas);
   const known = [
     ...view.input.slots.filter(({ kept }) => kept).map(({ index }) => index),
     ...(status.members ?? []).flatMap(({ slot }) => slot ?? []),
-    ...slotsWithDisks(view).filter((index) => index < settled),
+    // The status can be older than the disks, and then lists too few members.
+    ...slotsWithDisks(view).filter((index) => index < spec.replicas),
     ...memberSlots(view),
     ...slotsInConflict(view).map(({ index }) => index),
   ];
   // Until a leader has reported the members, any disk may be needed to elect one.
   const isUnreported = view.configuration === undefined && recordedVoters(view).length === 0;
   const slots = isUnreported ? [...known, ...slotsWithDisks(view)] : known;
-  const reason = isUnreported ? "the disk in this slot may belong to a member" : "the slot had a member";
-  return { steps: startSlots(view, Math.max(-1, ...slots) + 1, reason) };
+  return {
+    steps: startSlots(view, Math.max(-1, ...slots) + 1, "the disk in this slot may belong to a member"),
+  };
 }
 
 export function slotsWithDisks(view: View): readonly number[] {

@@ -82,14 +82,14 @@ conditions:
   Progressing: "True CatchingUp: new members are catching up: slot 1"
   Degraded: "True MembersMissing: 1 of 2 members: new ones are being added"
 ---
-title: "a stopped store starts the newer members, although the status has only the members of an old copy"
+title: "a stopped store starts the newer members, although the status is from the time of one voter"
 given:
   spec: { replicas: 3, recover: {} }
-  status: { settledReplicas: 3, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  status: { settledReplicas: 1, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
   slots: [ { says: silent 5 }, { says: silent 5, kept: false, replica: none }, { says: silent 5, kept: false, replica: none } ]
 steps:
-  - "startSlot 1 # the slot had a member"
-  - "startSlot 2 # the slot had a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
+  - "startSlot 2 # the disk in this slot may belong to a member"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
@@ -107,16 +107,17 @@ conditions:
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. The data may still be in slot 1, which the operator checks now"
 ---
-title: "a kept claim above the wanted slots is not started when the data is lost"
+title: "a kept claim above the wanted slots is started, too, before the data counts as lost"
 given:
   spec: { replicas: 1, recover: {} }
   status: { settledReplicas: 2, members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
   slots: [ { says: blank a2 }, { says: silent 5, kept: false, replica: none } ]
-steps: []
+steps:
+  - "startSlot 1 # the disk in this slot may belong to a member"
 conditions:
   Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. Restore the original volumes, or go on with a backup or a remaining disk (docs/guide/backup.md), or delete the resource and its claims to start again"
+  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. The data may still be in slot 1, which the operator checks now"
 ---
 title: "a copy that has served clients is not deleted when its replica stops"
 given:
@@ -125,7 +126,7 @@ given:
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
   configuration: { voters: a }
 steps:
-  - "startSlot 1 # the slot had a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
 conditions:
   Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slot 1, or until only one of these disks is left"
 ---
@@ -223,7 +224,7 @@ given:
   slots: [ { says: member a }, { says: silent 5, kept: false, replica: none } ]
   configuration: { voters: a }
 steps:
-  - "startSlot 1 # the slot had a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
 conditions:
   Degraded: "True DiskCopied: each of the disks in slots 0, 1 may have writes that the others lack. Nothing is changed until the operator gets an answer from slot 1, or until only one of these disks is left"
 ---

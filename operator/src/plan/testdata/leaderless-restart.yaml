@@ -591,8 +591,8 @@ given:
     - { says: leaderless d 400 }
     - { says: leaderless e 400 }
 steps:
-  - "startSlot 0 # the slot had a member"
-  - "startSlot 1 # the slot had a member"
+  - "startSlot 0 # the disk in this slot may belong to a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
 conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "True ChangeMembership: r"

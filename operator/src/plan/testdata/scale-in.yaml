@@ -237,7 +237,7 @@ given:
     - { says: member a }
     - { says: silent 9, replica: none }
 steps:
-  - "startSlot 1 # the slot had a member"
+  - "startSlot 1 # the disk in this slot may belong to a member"
   - "setBudget 2 of 0 # no voter may be evicted for now"
 conditions:
   Progressing: "True ChangingMembers: a change of members is being committed"

@@ -113,7 +113,7 @@ given:
     - { says: member b }
     - { says: silent 900, local: true, node: gone, replica: none }
 steps:
-  - "startSlot 2 # the slot had a member"
+  - "startSlot 2 # the disk in this slot may belong to a member"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True LeaderUnreachable: the operator can't reach the leader, store-0 in slot 0, but its followers can. Members are not changed until it can"

@@ -159,7 +159,7 @@ given:
     - { says: silent 5, replica: none, kept: true }
     - { says: silent 5, replica: CrashLoop }
 steps:
-  - "startSlot 0 # the slot had a member"
+  - "startSlot 0 # the disk in this slot may belong to a member"
 conditions:
   Available: "False NoQuorum: 2 of 2 voters are down or know no leader: slot 0, slot 1 (CrashLoop)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
