@@ -215,7 +215,7 @@ function claimFrom(
     ...(deleted === undefined ? {} : { deletedAt: (nowSeconds - deleted) * 1_000 }),
     lost: claim === "lost",
     attachableElsewhere: !local,
-    ...(claim === "unbound" ? { isUnbound: true } : {}),
+    ...(claim === "unbound" ? { isEmpty: true } : {}),
     ...(missingLabels === undefined ? {} : { missingLabels }),
     ...(missingClass === undefined ? {} : { missingClass }),
   };

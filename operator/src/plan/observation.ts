@@ -106,8 +106,8 @@ export interface Claim {
   readonly attachableElsewhere: boolean;
   /** Node labels that the volume requires and that no live node has. */
   readonly missingLabels?: string;
-  /** The claim has no volume yet, and so no data. */
-  readonly isUnbound?: boolean;
+  /** The claim has no volume yet, and will get one without data. */
+  readonly isEmpty?: boolean;
   /** The storage class that the claim names, if it does not exist. */
   readonly missingClass?: string;
 }

@@ -57,7 +57,7 @@ function slotsWithData(view: View): readonly Slot[] {
   const members = (view.input.status.members ?? []).map(({ id }) => view.slotOf(id));
   return orderedSlots(view).filter(({ index, kept, replica, claim, report }) => {
     const isUsed = kept || replica !== undefined || members.includes(index);
-    return isUsed && claim?.isUnbound !== true && report.kind !== "blank" && report.kind !== "removed";
+    return isUsed && claim?.isEmpty !== true && report.kind !== "blank" && report.kind !== "removed";
   });
 }
 
@@ -77,7 +77,7 @@ function lostVotersOf(view: View, lost: readonly Slot[]): readonly MemberId[] | 
     const slot = view.slotHolding(id);
     if (slot === undefined) return false;
     const reported = reportedId(slot);
-    return reported === undefined ? slot.claim?.isUnbound === true || lost.includes(slot) : reported !== id;
+    return reported === undefined ? slot.claim?.isEmpty === true || lost.includes(slot) : reported !== id;
   };
   const hasMajority = (group: readonly MemberId[]): boolean =>
     group.filter((id) => !isLost(id)).length >= majority(group.length);

@@ -171,7 +171,7 @@ function isBeingReplaced(view: View, id: MemberId): boolean {
   const waiting = slot.replica?.waiting;
   // What keeps this process from starting, such as a lack of room, may keep the next one from starting, too.
   const isHeld = isNodeThere(slot) && waiting !== undefined && waiting !== "CrashLoop";
-  return isHeld || slot.claim?.isUnbound === true || isStarting(view, slot);
+  return isHeld || slot.claim?.isEmpty === true || isStarting(view, slot);
 }
 
 /**
@@ -327,7 +327,7 @@ const nodesUnreadable =
 /** Whether the node can't be read, and the process behaves as after its loss: it does not end, or finds no other node. */
 function mayWaitForLostNode({ input }: View, { node, replica, report, claim }: Slot): boolean {
   if (node.state !== "unknown" || report.kind !== "silent") return false;
-  if (replica?.waiting === "Unschedulable") return claim !== undefined && claim.isUnbound !== true;
+  if (replica?.waiting === "Unschedulable") return claim !== undefined && claim.isEmpty !== true;
   return replica?.deleting === true && input.now - report.since >= START_GRACE_SECONDS * 1_000;
 }
 

@@ -78,7 +78,7 @@ export function slotsWithDisks(view: View): readonly number[] {
 
 /** False for a process that can't be created, or that still waits for its volume. */
 function mayHaveDisk({ claim, replica }: Slot): boolean {
-  return claim === undefined ? replica !== undefined : claim.isUnbound !== true;
+  return claim === undefined ? replica !== undefined : claim.isEmpty !== true;
 }
 
 /** Names the slots, each with the reason why its process does not run. */

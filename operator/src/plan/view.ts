@@ -176,7 +176,7 @@ export function slotsInConflict(view: View): readonly Slot[] {
 
 /** Whether the slot has a claim that is not deleted, and not known to be without data. */
 export function mayKeepData({ claim, report }: Slot): boolean {
-  return claim?.deleting === false && claim.isUnbound !== true && report.kind !== "blank";
+  return claim?.deleting === false && claim.isEmpty !== true && report.kind !== "blank";
 }
 
 /** Whether the replica does not answer, or answers only with its identity. */

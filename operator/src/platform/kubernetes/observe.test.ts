@@ -104,6 +104,20 @@ const claim: V1PersistentVolumeClaim = {
   status: { phase: "Bound" },
 };
 
+it.each([
+  ["is empty", {}, true],
+  [
+    "is not empty if it names a snapshot",
+    { dataSource: { kind: "VolumeSnapshot", name: "night" } },
+    undefined,
+  ],
+  ["is not empty if it names a populator", { dataSourceRef: { kind: "Backup", name: "night" } }, undefined],
+  ["is not empty if it selects a volume", { selector: { matchLabels: { restore: "night" } } }, undefined],
+])("a claim without a volume %s", async (_, spec, isEmpty) => {
+  const slot = await slotOf({ claim: { ...claim, spec, status: { phase: "Pending" } } });
+  expect(slot.claim?.isEmpty).toBe(isEmpty);
+});
+
 function podOn(nodeName: string | undefined, ready = false): V1Pod {
   return {
     metadata: { name: "demo-0", uid: "p-0" },

@@ -287,6 +287,9 @@ function claimOf({ claims, missingClass }: StoreObjects, index: number, place: P
   const claim = claims.get(index);
   if (claim === undefined) return undefined;
   const isBound = claim.spec?.volumeName !== undefined && claim.spec.volumeName !== "";
+  // Tools that restore a volume name a snapshot, or select the volume that they are filling.
+  const awaitsData =
+    (claim.spec?.dataSource ?? claim.spec?.dataSourceRef ?? claim.spec?.selector) !== undefined;
   const deletedAt = claim.metadata?.deletionTimestamp;
   return {
     uid: claim.metadata?.uid ?? "",
@@ -295,7 +298,7 @@ function claimOf({ claims, missingClass }: StoreObjects, index: number, place: P
     lost: claim.status?.phase === "Lost" || place.isVolumeGone,
     attachableElsewhere: place.attachableElsewhere,
     ...(place.missingLabels === undefined ? {} : { missingLabels: place.missingLabels }),
-    ...(isBound ? {} : { isUnbound: true }),
+    ...(isBound || awaitsData ? {} : { isEmpty: true }),
     ...(isBound || missingClass === undefined ? {} : { missingClass }),
   };
 }
