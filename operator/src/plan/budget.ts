@@ -126,13 +126,16 @@ export function howToEnd({ ready }: Replica): "evict" | "delete" {
 
 /**
  * Whether the slot of the voter still has its disk. A newcomer there has no vote, and must not be marked as a voter. A
- * replica that does not answer the operator counts as the voter if it is marked already, or if the voter is live.
+ * replica that does not answer the operator counts as the voter if the voter is live, or if it is marked already and
+ * no learner is in its slot. A learner is marked shortly before its promotion.
  */
 function isThere(view: View, id: MemberId): boolean {
   if (view.live.has(id)) return true;
   const index = view.slotOf(id) ?? -1;
   const reported = reportedId(view.slot(index));
-  return reported === undefined ? view.input.budget?.voters.includes(index) === true : reported === id;
+  if (reported !== undefined) return reported === id;
+  const isReplaced = view.learners.some((learner) => learner.id !== id && view.slotOf(learner.id) === index);
+  return !isReplaced && view.input.budget?.voters.includes(index) === true;
 }
 
 /** Marks are labels of replicas, so slots without a replica are ignored. */

@@ -144,3 +144,16 @@ steps: []
 conditions:
   Progressing: "True ChangingMembers: the change to 1 replica waits for the leader"
   Degraded: "True LeaderUnreachable: the operator can't reach the leader, store-2 in slot 2, but its followers can. Members are not changed until it can"
+---
+title: "a learner that does not answer loses its mark, and is not counted as the voter that it replaces"
+given:
+  spec: { replicas: 5 }
+  configuration: { voters: a b c d e, learners: c2, dead: c c2, silentLeader: true }
+  budget: { minAvailable: 4, voters: [ 0, 1, 2, 3, 4 ] }
+  slots: [ { says: silent 5, ready: true }, { says: member b }, { says: silent 5, ready: true }, { says: member d }, { says: member e } ]
+steps:
+  - "setBudget 3 of 0 1 3 4 # evictions must leave 3 of the voters in slots 0, 1, 3, 4"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True ChangingMembers: the promotion or removal of 1 learner waits for the leader"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-2"
