@@ -14,7 +14,7 @@ export class RevisionRoom {
     this.#limits = limits;
   }
 
-  /** The size of the largest revision that this call gets in one output. */
+  /** The size of the largest revision that this call gets in one output. A call that needs more may get a higher limit. */
   maxBytes(call: WatchCall, neededBytes: number, streams: number): number {
     const { watchMessageMaxBytes, watchRevisionMaxBytes, watchRevisionsMaxBytes } = this.#limits;
     const shareBytes = Math.max(

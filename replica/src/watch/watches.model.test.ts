@@ -9,10 +9,10 @@ import type { WatchTarget } from "./watch.ts";
 import { WatchCall, type WatchOutput } from "./watch-call.ts";
 import { Watches } from "./watches.ts";
 
-const MESSAGE_MAX_BYTES = 700;
+const MESSAGE_MAX_BYTES = 450;
 const CALL_MAX_BYTES = 900;
 /** For a call that needs complete revisions. */
-const REVISION_MAX_BYTES = 800;
+const REVISION_MAX_BYTES = 900;
 const EVENT_MAX_BYTES = 215;
 
 const keys = ["a", "a\0", "b", "bb", "c"] as const;
@@ -73,6 +73,10 @@ const step = fc.oneof(
     }),
   },
   { weight: 3, arbitrary: fc.record({ do: fc.constant("progress" as const), call: fc.nat(5) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ do: fc.constant("share" as const), share: fc.constantFrom(0.1, 0.3, 1) }),
+  },
 );
 
 type Target = typeof target extends fc.Arbitrary<infer T> ? T : never;
@@ -119,19 +123,32 @@ class Caller {
   readonly isInteractive: boolean;
   /** The watch whose last output was a part of a revision. */
   #partOf: number | undefined;
+  /** A caller that has found no output asks again only after it was woken. */
+  isAsleep = false;
+  /** The lowest limit for a revision that the call has been given. */
+  #leastRevisionBytes = REVISION_MAX_BYTES;
 
-  constructor(isInteractive: boolean) {
+  /** `share` returns the fraction of its limits that the call has at present. */
+  constructor(isInteractive: boolean, share: () => number) {
     this.isInteractive = isInteractive;
+    const revisionMaxBytes = (): number => {
+      const bytes = Math.max(MESSAGE_MAX_BYTES, share() * REVISION_MAX_BYTES);
+      this.#leastRevisionBytes = Math.min(this.#leastRevisionBytes, bytes);
+      return bytes;
+    };
     this.call = new WatchCall({
-      maxBytes: () => CALL_MAX_BYTES,
+      maxBytes: () => share() * CALL_MAX_BYTES,
       messageMaxBytes: MESSAGE_MAX_BYTES,
-      ...(isInteractive && { revisionMaxBytes: () => REVISION_MAX_BYTES }),
-      wake: () => {},
+      ...(isInteractive && { revisionMaxBytes }),
+      wake: () => {
+        this.isAsleep = false;
+      },
     });
   }
 
   cancelled(id: number): void {
     this.watches.delete(id);
+    this.isAsleep = false;
     if (this.#partOf === id) this.#partOf = undefined;
   }
 
@@ -188,7 +205,7 @@ class Caller {
     expect(output.revision).toBe(last);
     const sameRevision = wanted.filter(({ revision }) => revision === last);
     if (this.isInteractive && output.partial)
-      expect(sameRevision.length * EVENT_MAX_BYTES).toBeGreaterThan(REVISION_MAX_BYTES);
+      expect(sameRevision.length * EVENT_MAX_BYTES).toBeGreaterThan(this.#leastRevisionBytes);
     if (!output.partial) expect(wanted[watch.seen]?.revision).not.toBe(last);
     watch.open = output.partial ? last : 0;
   }
@@ -224,6 +241,8 @@ class World {
   readonly #now = new Map<string, string>();
   readonly watches = new Watches(this.store, { messageMaxBytes: MESSAGE_MAX_BYTES });
   readonly callers: Caller[] = [];
+  /** The limits of a call shrink when other streams open. */
+  #share = 1;
 
   run(step: Step): void {
     switch (step.do) {
@@ -256,6 +275,9 @@ class World {
         break;
       case "read":
         this.watches.step(this.store, { maxRecords: step.records, maxBytes: 10_000 });
+        break;
+      case "share":
+        this.#share = step.share;
         break;
       default:
         this.#runCaller(step);
@@ -297,7 +319,8 @@ class World {
   /** Returns false if there were fewer outputs. */
   take(caller: Caller, outputs: number): boolean {
     for (let i = 0; i < outputs; i++) {
-      const output = this.watches.take(caller.call);
+      const output = caller.isAsleep ? undefined : this.watches.take(caller.call);
+      caller.isAsleep = output === undefined;
       if (output === undefined) return false;
       caller.receive(output as WatchOutput, this.changes, this.store);
     }
@@ -344,7 +367,7 @@ class World {
   }
 
   #open(targets: readonly Target[], isInteractive: boolean): void {
-    const caller = new Caller(isInteractive);
+    const caller = new Caller(isInteractive, () => this.#share);
     this.callers.push(caller);
     targets.forEach((target, id) => void this.#add(caller, id, target));
   }
