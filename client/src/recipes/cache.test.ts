@@ -85,20 +85,36 @@ test("a cache that reads its keys again reports a delete with a later revision t
   ]);
 });
 
-test("a cache reports an outage while compactions interrupt each read of its keys", async () => {
+/** Returns the reports of a cache whose watches end with a compaction, each during or after a read of five seconds. */
+async function outagesOf(...compactions: readonly ("during" | "after")[]): Promise<(string | undefined)[]> {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   let reads = 0;
   async function* changes(): AsyncGenerator<unknown> {
-    vi.advanceTimersByTime(1_000);
-    if (++reads < 10) throw new RstoreError("compacted", "history before revision 9 was compacted");
-    yield { events: [], isState: true, partial: false, revision: 9n };
+    vi.advanceTimersByTime(5_000);
+    const compaction = compactions[reads++];
+    if (compaction !== "during") yield { events: [], isState: true, partial: false, revision: BigInt(reads) };
+    if (compaction !== undefined) throw new RstoreError("compacted", "the history was compacted");
     await new Promise(() => {});
   }
   const reports: (string | undefined)[] = [];
   const outages = new Outages((cause) => reports.push(cause?.message));
-  await PrefixCache.open({ watch: () => ({ changes }), calls: { outages } } as unknown as Keyspace);
-  expect(reports).toEqual([expect.stringContaining("keep more history"), undefined]);
+  const store = { watch: () => ({ changes }), calls: { outages } } as unknown as Keyspace;
+  await (await PrefixCache.open(store)).reached(BigInt(compactions.length + 1));
+  return reports;
+}
+
+test("a cache reports an outage while compactions interrupt each read of its keys", async () => {
+  expect(await outagesOf("during", "during")).toEqual([
+    expect.stringContaining("keep more history"),
+    undefined,
+  ]);
+});
+
+test("a cache reports no outage if a compaction interrupts only one read of its keys", async () => {
+  expect(await outagesOf("during")).toEqual([]);
+  expect(await outagesOf("after", "after")).toEqual([]);
+  expect(await outagesOf("after", "during")).toEqual([]);
 });
 
 test("an observer reports the leader in another cluster, whose revision is lower", async () => {

@@ -29,6 +29,8 @@ export class PrefixCache {
   readonly #closing = new AbortController();
   #keyValues = new Map<string, KeyValue>();
   #revision = 0n;
+  /** The present watch has not delivered all keys yet. */
+  #isReading = true;
   #failure: unknown;
   /** Called after each update, and when the watch fails. */
   readonly #waiting = new Set<() => void>();
@@ -121,11 +123,13 @@ export class PrefixCache {
     const { outages } = this.#store.calls;
     try {
       for (;;) {
+        this.#isReading = true;
         try {
           await this.#follow(either);
         } catch (error) {
           // The connection was lost for longer than the history is kept, or another cluster answers.
           if (!(error instanceof RstoreError && error.reason === "compacted")) throw error;
+          if (!this.#isReading) continue;
           // If the read of all keys takes longer than the history is kept, each attempt fails.
           const message =
             "a cache can't read its keys, because the history is compacted during each read: keep more history, or cache fewer keys";
@@ -149,12 +153,13 @@ export class PrefixCache {
       else this.#apply(events);
       events = [];
       this.#revision = revision;
+      this.#isReading = false;
       if (isState) this.#store.calls.outages?.served(this);
       this.#wake();
     }
   }
 
-  /** The revisions of deletes are unknown. They get that of the state, which is later than the puts of their keys. */
+  /** The revisions of deletes are unknown. They get that of the state, which is later than any put in the same history. */
   #replace(events: readonly WatchEvent[], revision: bigint): void {
     const before = this.#keyValues;
     this.#keyValues = new Map();
