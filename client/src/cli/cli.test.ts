@@ -103,6 +103,10 @@ describe("keys", () => {
     ["del a --revision 1", "--if-revision"],
     ["member list -w json", "--output"],
     ["status --cacert ca.crt", "--ca-file"],
+    ["--cacert ca.crt status", "--ca-file"],
+    ["-w json member list", "--output"],
+    ["del a --rev 1", "--if-revision"],
+    ["backup create --key k here", "--key-file, the private key for TLS"],
     ["endpoint health", "status, health or hash"],
   ])("the error for %s suggests %s", async (line, suggestion) => {
     const { stderr } = await rstore(at(...line.split(" ")));

@@ -22,16 +22,15 @@ const commands: Readonly<Record<string, string>> = {
   auth: "access",
 };
 
-/** Options of etcdctl and of other commands of this program, each with the options that can take its place. */
+/** Options of etcdctl and of other commands of this program, each with the options that can replace it. */
 const synonyms: Readonly<Record<string, readonly string[]>> = {
   "--cacert": ["--ca-file"],
   "--cert": ["--cert-file"],
-  "--key": ["--key-file"],
   "-w": ["--output"],
   "--write-out": ["--output"],
   "--command-timeout": ["--timeout"],
   "--dial-timeout": ["--timeout"],
-  "--rev": ["--revision", "--from"],
+  "--rev": ["--revision", "--from", "--if-revision"],
   "--revision": ["--from", "--if-revision"],
   "--consistency": ["--serializable"],
   "--count-only": ["--count"],
@@ -91,6 +90,9 @@ function hasOption({ options, parent }: Command, long: string): boolean {
   return options.some((option) => option.long === long) || (parent !== null && hasOption(parent, long));
 }
 
+/** The user may also have meant a key of the store, or the key that encrypts a backup. */
+const hintTlsKey = hintOptions({ "--key": "Did you mean --key-file, the private key for TLS?" });
+
 /** Users give etcdctl's flags for TLS to `rstore import`, which connects to both an etcd and rstore. */
 const hintEtcdFlag = hintOptions({
   "--cacert": "Did you mean --etcd-cacert for the etcd, or --ca-file for rstore?",
@@ -119,12 +121,17 @@ const commandHints = new Map([
   ["restore", hintRestoreFlag],
 ]);
 
+function ownHintOf(command: Command): ((message: string) => string) | undefined {
+  if (command.parent === null) return hintUnknownCommand;
+  return command.parent.parent === null ? commandHints.get(command.name()) : undefined;
+}
+
 /** Adds hints to the usage errors of a command and of its subcommands. */
 export function addHints(command: Command): void {
-  const ownHint = command.parent?.parent === null ? commandHints.get(command.name()) : undefined;
+  const ownHint = ownHintOf(command);
   command.configureOutput({
     outputError(message, write) {
-      const hinted = command.parent === null ? hintUnknownCommand(message) : hintSynonym(message, command);
+      const hinted = hintTlsKey(hintSynonym(message, command));
       write(ownHint?.(hinted) ?? hinted);
     },
   });
