@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { ErrorDetailSchema, Reason } from "@rstore/proto/rstore/v1/kv";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
 import { createTestAuthority, type TestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -21,7 +23,14 @@ type Request = Parameters<TestAuthority["issue"]>[1];
 async function startMember(issuer: TestAuthority, request: Request = {}): Promise<string> {
   const adapter = connectNodeAdapter({
     routes: (router) =>
-      router.service(MembershipService, { getIdentity: () => ({ memberId: 7n }), bootstrap: () => ({}) }),
+      router.service(MembershipService, {
+        getIdentity: () => ({ memberId: 7n }),
+        bootstrap: () => ({}),
+        transferLeadership: () => {
+          const details = [{ desc: ErrorDetailSchema, value: { reason: Reason.NO_LEADER } }];
+          throw new ConnectError("no leader is known", Code.Unavailable, undefined, details);
+        },
+      }),
   });
   const { cert, key } = await issuer.issue("member", { hosts: [host], ...request });
   const server = createServer({ cert, key, ca: authority.cert, requestCert: true }, adapter);
@@ -44,7 +53,15 @@ it("uses the fallback certificate for questions, and never for changes", async (
   const tls = { ca: authority.cert, cert, key, host, isRequired: true, fallback };
   const replica = new ReplicaClient({ clientUrl: url, peerUrl: url, tls });
   expect((await replica.identity()).memberId).toBe(7n);
-  await expect(replica.bootstrap(1n, 7n)).rejects.toThrow("Bootstrap of");
+  await expect(replica.bootstrap(1n, 7n)).rejects.toThrow("may not trust the new authority");
+});
+
+it("does not blame a new authority for the refusal of a replica that accepts the certificate", async () => {
+  const url = await startMember(authority);
+  const { cert, key } = await authority.issue("operator");
+  const tls = { ca: authority.cert, cert, key, host, isRequired: true, fallback: { cert, key } };
+  const replica = new ReplicaClient({ clientUrl: url, peerUrl: url, tls });
+  await expect(replica.transferLeadership(7n)).rejects.toThrow(`${url}: no leader is known`);
 });
 
 describe("with NODE_TLS_REJECT_UNAUTHORIZED=0 the operator", () => {

@@ -186,8 +186,11 @@ export class ReplicaClient {
       return await call();
     } catch (error) {
       const { peerUrl, tls } = this.#address;
-      const note = tls?.fallback === undefined ? "" : ", which may not trust the new authority yet";
-      throw replicaCallError(error, `${method} of ${peerUrl}${note}`);
+      const what = `${method} of ${peerUrl}`;
+      const failure = replicaCallError(error, what);
+      // A replica that gives a reason has accepted the certificate.
+      if (tls?.fallback === undefined || failure.reason !== undefined) throw failure;
+      throw replicaCallError(error, `${what}, which may not trust the new authority yet`);
     }
   }
 }
