@@ -8,7 +8,7 @@ interface Described {
   readonly afterRevision: number;
   readonly revision: number;
   readonly timeMs?: number;
-  readonly key?: Uint8Array;
+  readonly key?: Uint8Array | undefined;
   /** The bytes of the section with users and roles. */
   readonly users?: string;
   /** The revisions of puts. */

@@ -54,3 +54,36 @@ test("a deletion that fails halfway leaves no increment without its full copy", 
   expect(await runCli(["backup", "delete", folder, "--keep", "1h"])).toMatchObject({ code: 1 });
   expect(await revisions()).toEqual([10, 30, 40]);
 });
+
+const keys = { a: Buffer.alloc(32, 1), b: Buffer.alloc(32, 2), none: undefined };
+
+// Each backup is "afterRevision-revision:key". The last one, and those marked as new, are within the time of --keep.
+test.each([
+  ["an increment after it has the old key", "0-10:a 0-15:b 10-20:a", 0],
+  ["a later copy has the old key again", "0-10:a 0-15:b 10-20:a 0-30:a", 0],
+  ["a second copy has the new key", "0-10:a 0-15:b 0-17:b 10-20:a", 0],
+  ["increments with both keys follow it", "0-10:a 0-15:b 15-16:b 10-20:a", 0],
+  ["the increments after it have the new key", "0-10:a 10-15:a 0-15:b 15-20:b", 2],
+  ["the increments after it are not encrypted", "0-10:none 0-15:b 10-20:none", 1],
+  ["it has the revision of the copy before it", "0-10:a 0-10:a 0-10:b:new 10-10:b", 1],
+])(
+  "--keep leaves each increment a full copy with its key, if a copy has a new key and %s",
+  async (_, backups, count) => {
+    const { folder, target } = emptyTarget();
+    for (const [at, backup] of `${backups}:new`.split(" ").entries()) {
+      const [after, revision, key] = backup.split(/[-:]/) as [string, string, keyof typeof keys];
+      const timeMs = at + (backup.endsWith(":new") ? DAY_MS : 0);
+      await writeBackup(target, {
+        afterRevision: Number(after),
+        revision: Number(revision),
+        key: keys[key],
+        timeMs,
+      });
+    }
+    expect(await runCli(["backup", "delete", folder, "--keep", "1h"])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`deleted ${count} backup`),
+      stderr: count === 0 ? expect.stringContaining("has another encryption key") : "",
+    });
+  },
+);

@@ -2,9 +2,9 @@ import type { CommandContext } from "../context.ts";
 import { CliError, exitCodes } from "../exit-codes.ts";
 import { plural } from "../plural.ts";
 import { entryJson } from "./create-command.ts";
-import { isIntact } from "./is-intact.ts";
 import { neededBy } from "./needed-by.ts";
 import { futureWarning, keptSince, outdated } from "./outdated.ts";
+import { replacementCheck } from "./replacement-check.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
 
@@ -26,7 +26,7 @@ export async function deleteBackups(
   const entries = await target.list();
   const warning = keep === undefined ? undefined : futureWarning(entries);
   if (warning !== undefined) context.progress(warning);
-  const isUsable = (copy: BackupEntry) => isIntact(target, copy, { say: (line) => context.progress(line) });
+  const isUsable = replacementCheck(target, { say: (line) => context.progress(line) });
   const chosen =
     keep === undefined ? named(entries, names) : await outdated(entries, keptSince(entries, keep), isUsable);
   // Increments go first, so that an interruption leaves nothing that needs a missing copy.

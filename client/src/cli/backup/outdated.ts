@@ -14,7 +14,8 @@ export function keptSince(entries: readonly BackupEntry[], keepMs: number, nowMs
 
 /**
  * The backups that no restore to `sinceMs` or later needs. For each cluster this keeps the newest usable full copy from
- * before that time, and everything after it. `isUsable` is called only for a copy that would replace other backups.
+ * before that time, and everything after it. `isUsable` is called only for a copy that would replace other backups,
+ * and also gets the backups after that copy in their order.
  *
  * The order of the backups comes from their revisions. A backup counts as no older than those before it, so a clock that
  * was wrong for a while keeps too much, and never removes the copy that later increments need.
@@ -22,14 +23,14 @@ export function keptSince(entries: readonly BackupEntry[], keepMs: number, nowMs
 export async function outdated(
   entries: readonly BackupEntry[],
   sinceMs: number,
-  isUsable: (copy: BackupEntry) => Promise<boolean>,
+  isUsable: (copy: BackupEntry, later: readonly BackupEntry[]) => Promise<boolean>,
 ): Promise<readonly BackupEntry[]> {
   const bases = new Map<string, BackupEntry>();
   for (const clusterId of new Set(entries.map((entry) => entry.clusterId))) {
     const own = entries.filter((entry) => entry.clusterId === clusterId).sort(compare);
     const kept = own.findIndex(({ timeMs }) => timeMs > sinceMs);
     for (const entry of own.slice(1, kept === -1 ? undefined : kept).reverse()) {
-      if (entry.afterRevision > 0 || !(await isUsable(entry))) continue;
+      if (entry.afterRevision > 0 || !(await isUsable(entry, own.slice(own.indexOf(entry) + 1)))) continue;
       bases.set(clusterId, entry);
       break;
     }

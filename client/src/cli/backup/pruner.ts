@@ -1,8 +1,7 @@
 import { messageFrom } from "../exit-codes.ts";
 import type { FollowState } from "./follow-state.ts";
-import { isIntact } from "./is-intact.ts";
 import { futureWarning, keptSince, outdated } from "./outdated.ts";
-import type { BackupEntry } from "./targets/backup-name.ts";
+import { replacementCheck } from "./replacement-check.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
 interface PrunerOptions {
@@ -34,12 +33,12 @@ export class Pruner {
     if (entries.length === 0) return;
     state.listed(entries);
     this.#hasListed = true;
-    // Increments with another key than the newest full copy can only be restored with an earlier copy.
+    // `replacementCheck` misses the other key of a full copy that an earlier version wrote.
     if (keepMs === undefined || state.keyProblem !== undefined) return;
     const own = entries.filter((entry) => entry.clusterId === clusterId);
     const warning = futureWarning(own);
     if (warning !== undefined) say(warning);
-    const isUsable = (copy: BackupEntry) => isIntact(this.#target, copy, this.#options);
+    const isUsable = replacementCheck(this.#target, this.#options);
     const leaving = [...(await outdated(own, keptSince(own, keepMs), isUsable))];
     const left = new Set(entries);
     for (const entry of leaving.reverse()) {

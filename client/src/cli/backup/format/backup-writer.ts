@@ -34,7 +34,7 @@ export class BackupWriter {
     { compression, key }: WriterOptions,
     write: (bytes: Uint8Array) => Promise<void>,
   ) {
-    const encryption = key === undefined ? undefined : drawEncryption(key);
+    const encryption = key === undefined ? undefined : drawEncryption(key, content.clusterId);
     this.header = { id: drawId(), ...content, compression, ...(encryption && { encryption }) };
     this.#encodedHeader = encodeHeader(this.header);
     this.#id = Buffer.from(this.header.id, "hex");

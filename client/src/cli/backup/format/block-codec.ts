@@ -35,9 +35,10 @@ export function decompressor(compression: Compression): Transform {
   throw new BackupError(`the compression "${compression}" is unknown: use a newer rstore`);
 }
 
-export function drawEncryption(key: Uint8Array): BackupEncryption {
+export function drawEncryption(key: Uint8Array, clusterId: string): BackupEncryption {
   const salt = randomBytes(SALT_BYTES).toString("hex");
-  return { cipher: "aes-256-gcm", salt, keyCheck: keyCheckOf(key, salt) };
+  const keyId = derive(key, clusterId, "key id", 8).toString("hex");
+  return { cipher: "aes-256-gcm", salt, keyCheck: keyCheckOf(key, salt), keyId };
 }
 
 function derive(key: Uint8Array, salt: string, purpose: string, length: number): Buffer {

@@ -39,6 +39,8 @@ export interface BackupEncryption {
   readonly salt: string;
   /** Tells a wrong key from damage. */
   readonly keyCheck: string;
+  /** Equal in the backups of one cluster that have the same key. Earlier versions don't write it. */
+  readonly keyId?: string;
 }
 
 export function drawId(): string {
