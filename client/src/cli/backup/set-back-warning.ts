@@ -5,8 +5,8 @@ import type { BackupEntry } from "./targets/backup-name.ts";
 const SKEW_MAX_MS = 60_000;
 
 /**
- * A warning if the plan for the newest state, or for the one at `untilMs`, leaves out a later full copy, because that copy has a lower revision. A later
- * increment alone shows only a wrong clock: increments fail while a store is behind its last backup.
+ * A warning if the plan leaves out a later full copy, because that copy has a lower revision. Backups after `untilMs` don't
+ * count. A later increment alone shows only a wrong clock: increments fail while a store is behind its last backup.
  */
 export function setBackWarning(
   entries: readonly BackupEntry[],
