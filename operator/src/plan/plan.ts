@@ -120,14 +120,16 @@ function planAll(view: View): Outcome {
   if (input.deleting) return planDeletion(view);
   const { recovery } = input.status;
   const conflicts = findConflicts(view);
+  const unread = explainUnreadConflict(view);
+  const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);
   if (conflicts.length > 0 && recovery?.startedTime === undefined) {
     // The documented commands to stop a store wait for the reason Paused.
     if (input.spec.paused) return { findings: [...conflicts, explainPause(input, "nothing is changed")] };
-    return { steps: startDisksInConflict(view), findings: conflicts };
+    // A silent replica may need a corrected template or another node before its disk can be read.
+    const repairs = unread.length > 0 ? (always.steps ?? []) : [];
+    return { steps: [...repairs, ...startDisksInConflict(view)], findings: conflicts };
   }
-  const unread = explainUnreadConflict(view);
   if (input.spec.paused) return mergeOutcomes([planPaused(view), { findings: unread }]);
-  const always = mergeOutcomes([firstTemplate(input), planIdleRestarts(view), planHopeless(view)]);
   if (recovery?.startedTime !== undefined)
     return mergeOutcomes([always, planStartedRecovery(view, recovery)]);
   if (unread.length > 0) return mergeOutcomes([always, planKnownProcesses(view), { findings: unread }]);

@@ -238,3 +238,17 @@ steps:
   - "startSlot 1 # the disk in this slot may have writes that the others lack"
 conditions:
   Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1. Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+---
+title: "newer members get a corrected template, and leave a lost node, while the old copy leads"
+given:
+  spec: { replicas: 3 }
+  status: { configurationIndex: "7", diskConflict: { reason: LeaderOutdated, slots: [ 0, 1, 2 ] }, members: [ { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  template: { wanted: h2, current: h1 }
+  slots: [ { says: member a }, { says: silent 60, replica: ImagePull }, { says: silent 60, node: out-of-service } ]
+  configuration: { voters: a, index: 1 }
+steps:
+  - "setTemplate h2 # processes that serve nothing need the new template"
+  - "restartSlot 1 pod-1 delete # the process has an old template and serves nothing"
+  - "restartSlot 2 pod-2 force # the node of the process is out-of-service"
+conditions:
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (ImagePull). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
