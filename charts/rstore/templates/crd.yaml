@@ -1542,6 +1542,11 @@ spec:
                   items:
                     type: integer
                     format: int64
+                foreignClaims:
+                  description: UIDs of claims, written by earlier operators. The operator converts them to `foreignSlots`.
+                  type: array
+                  items:
+                    type: string
                 configurationIndex:
                   description: Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.
                   type: string
@@ -1556,14 +1561,18 @@ spec:
                         - LeaderOutdated
                       description: The reason of `Degraded`.
                     slots:
+                      description: The slots of the disks. With `LeaderOutdated`, the first has the old copy.
                       type: array
                       items:
                         type: integer
                         format: int64
-                      description: The slots of the disks. With `LeaderOutdated`, the first has the old copy.
+                    claims:
+                      description: UIDs of claims, written by earlier operators. The operator converts them to `slots`.
+                      type: array
+                      items:
+                        type: string
                   required:
                     - reason
-                    - slots
                 restore:
                   type: object
                   properties:

@@ -158,9 +158,10 @@ export function clusterIdsOf(input: PlanInput): readonly string[] {
 }
 
 /** Whether the replica does not answer, and had the data of another cluster when it last did. */
-export function isClaimForeign({ input }: View, slot: Slot): boolean {
+export function isClaimForeign(view: View, slot: Slot): boolean {
+  const { foreignClaims, foreignSlots = slotsOfClaims(view, foreignClaims) } = view.input.status;
   const isUnread = slot.report.kind === "silent" || slot.report.kind === "damaged";
-  return isUnread && mayKeepData(slot) && input.status.foreignSlots?.includes(slot.index) === true;
+  return isUnread && mayKeepData(slot) && foreignSlots.includes(slot.index);
 }
 
 /**
@@ -168,10 +169,25 @@ export function isClaimForeign({ input }: View, slot: Slot): boolean {
  * Empty once a person has resolved the conflict by deleting the old copy, or all disks but one.
  */
 export function slotsInConflict(view: View): readonly Slot[] {
-  const { reason, slots: recorded = [] } = view.input.status.diskConflict ?? {};
+  const {
+    reason,
+    claims,
+    slots: recorded = slotsOfClaims(view, claims),
+  } = view.input.status.diskConflict ?? {};
   const slots = recorded.flatMap((index) => view.slot(index) ?? []).filter(mayKeepData);
   const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.index !== recorded[0];
   return slots.length < 2 || isOldCopyGone ? [] : slots;
+}
+
+/**
+ * Converts the UIDs that earlier operators recorded to slots. A claim that is gone gives -1. One UID can give several
+ * slots, because the copy of a local directory has the UID of its original.
+ */
+function slotsOfClaims(view: View, uids: readonly string[] = []): readonly number[] {
+  return [...new Set(uids)].flatMap((uid) => {
+    const slots = orderedSlots(view).filter(({ claim }) => claim?.uid === uid);
+    return slots.length === 0 ? [-1] : indicesOf(slots);
+  });
 }
 
 /** Whether the slot has a claim that is not deleted, and not known to be without data. */

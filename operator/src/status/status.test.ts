@@ -50,6 +50,12 @@ it.each([
   expect(foreignSlotsAfter({ status: { foreignSlots: [0] }, slots: [slot] })).toEqual(expected);
 });
 
+it("converts an earlier operator's record of another cluster's claims to slots", () => {
+  const input = inputFromScenario({ status: { foreignClaims: ["claim-1", "gone"] }, slots: [{}, {}] });
+  const status = statusFrom(input, plan(input), input.status);
+  expect([status.foreignSlots, status.foreignClaims]).toEqual([[1], undefined]);
+});
+
 it("records the index of the store's own committed configuration only", () => {
   const indexAfter = (scenario: Scenario) => {
     const input = inputFromScenario({ status: { configurationIndex: "7" }, ...scenario });
@@ -94,6 +100,30 @@ it.each<[string, Scenario, object | undefined]>([
     "the same slots after their claims were restored with other UIDs",
     { status: { diskConflict: copies }, slots: [{ says: "member a", claim: "x" }, { claim: "y" }] },
     copies,
+  ],
+  [
+    "the slots of the claims that an earlier operator recorded, in their order",
+    {
+      status: { diskConflict: { reason: "LeaderOutdated", claims: ["claim-1", "claim-0"] } },
+      slots: [{}, {}],
+    },
+    { ...outdated, slots: [1, 0] },
+  ],
+  [
+    "the slots of local copies, for which an earlier operator recorded one UID twice",
+    {
+      status: { diskConflict: { reason: "DiskCopied", claims: ["same", "same"] } },
+      slots: [{ claim: "same" }, { claim: "same" }],
+    },
+    copies,
+  ],
+  [
+    "nothing if the old copy that an earlier operator recorded is gone",
+    {
+      status: { diskConflict: { reason: "LeaderOutdated", claims: ["gone", "claim-0", "claim-1"] } },
+      slots: [{}, {}],
+    },
+    undefined,
   ],
   [
     "nothing after a copy was moved away",

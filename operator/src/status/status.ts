@@ -32,6 +32,7 @@ export function statusFrom(
     leader: _leader,
     rollingSince: _since,
     foreignSlots: _foreign,
+    foreignClaims: _claims,
     diskConflict: _conflict,
     recovery: started,
     ...kept

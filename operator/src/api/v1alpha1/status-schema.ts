@@ -6,6 +6,16 @@ import { timestamp } from "./schema-parts.ts";
 const id = z.string().describe("16 hexadecimal digits.");
 const count = z.number().int();
 
+/** The schema must have such a field: the API server would remove it before the operator can read it. */
+function earlierClaims(successor: string) {
+  return z
+    .array(z.string())
+    .optional()
+    .describe(
+      `UIDs of claims, written by earlier operators. The operator converts them to \`${successor}\`.`,
+    );
+}
+
 const memberSchema = z.object({
   id,
   name: z.string(),
@@ -84,6 +94,7 @@ export const statusSchema = z
       .describe(
         "Slots that had data of another cluster when their replica last answered. If an adoption finds several clusters, the slots of all are listed. The operator deletes their claims only in a recovery that a person has confirmed.",
       ),
+    foreignClaims: earlierClaims("foreignSlots"),
     configurationIndex: z
       .string()
       .optional()
@@ -95,7 +106,9 @@ export const statusSchema = z
         reason: z.enum(["DiskCopied", "LeaderOutdated"]).describe("The reason of `Degraded`."),
         slots: z
           .array(count)
+          .optional()
           .describe("The slots of the disks. With `LeaderOutdated`, the first has the old copy."),
+        claims: earlierClaims("slots"),
       })
       .optional()
       .describe(

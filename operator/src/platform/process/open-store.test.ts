@@ -54,6 +54,16 @@ test("status and the number of processes survive edits between runs, and a delet
   expect(existsSync(storeFilePath(folder))).toBe(true);
 });
 
+test("a status that names protected disks by their claims is read", async () => {
+  const { resource } = await open({});
+  const status = {
+    foreignClaims: ["a"],
+    diskConflict: { reason: "DiskCopied", claims: ["b", "b"] },
+  } as const;
+  writeStatusFile(folder, { ...resource, status });
+  expect((await open({})).resource.status).toEqual(status);
+});
+
 test("an invalid store.yaml is refused unless there is a last valid spec", async () => {
   const { resource } = await open({});
   writeFileSync(storeFilePath(folder), "a: [");
