@@ -1,6 +1,7 @@
 import { FreshCalls, missingToAgree } from "../cluster/convergence.ts";
 import type { SimCluster } from "../cluster/types.ts";
 import type { FaultInjector } from "../plan/fault-injector.ts";
+import { deleteAwaitedClaims } from "./delete-awaited-claims.ts";
 import { missingToSettle } from "./operator-convergence.ts";
 import { usFromOperatorSeconds } from "./operator-time.ts";
 import type { SimulatedOperator } from "./simulated-operator.ts";
@@ -64,6 +65,7 @@ export class OperatorLiveness {
   #look(): void {
     const { world } = this.#parts.cluster;
     if (this.isOver || world.violation !== undefined) return;
+    deleteAwaitedClaims(this.#parts.operator);
     if (this.#missing() === undefined) this.#next();
     if (!this.isOver) world.at(LOOK_MS * 1000, () => this.#look());
   }
