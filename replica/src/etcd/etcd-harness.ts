@@ -24,6 +24,8 @@ export interface EtcdHarness {
   readonly cluster: Client<typeof Cluster>;
   readonly maintenance: Client<typeof Maintenance>;
   readonly baseUrl: string;
+  /** The content of /metrics. */
+  scrape(): Promise<string>;
   hasHistoryToRemove(): boolean;
   /** Sets whether the disk or the quota is full. */
   fill(isFull: boolean): void;
@@ -76,6 +78,7 @@ export async function startEtcdHarness(
     cluster: createClient(Cluster, transport),
     maintenance: createClient(Maintenance, transport),
     baseUrl,
+    scrape: () => metrics.render(),
     hasHistoryToRemove: () => lone.member.machine.store.compactionPending,
     fill(full) {
       isFull = full;

@@ -10,6 +10,14 @@ export interface AdmissionTimeouts {
   readonly sendTimeoutMs: number;
 }
 
+/**
+ * - `urgent` requests have some additional places, so that an overloaded replica can still report its health.
+ * - `waiting` requests may wait for another call without a time limit, as Lock waits for Unlock. They have their own places,
+ *   because otherwise they could take the place that this call needs.
+ * - `stream` requests may wait, too. They need a free place to begin, and then keep only their place in `StreamPlaces`.
+ */
+export type RequestKind = "ordinary" | "urgent" | "waiting" | "stream";
+
 /** A request in progress. It leaves when its work is done and its response is sent or abandoned. */
 export class AdmittedRequest {
   readonly #admission: Admission;
@@ -78,6 +86,9 @@ export class Admission {
   readonly #limits: RpcLimits;
   readonly #timeouts: AdmissionTimeouts;
   readonly #requests = new Set<AdmittedRequest>();
+  /** The requests of these two kinds. They are also in `#requests`. */
+  readonly #waiting = new Set<AdmittedRequest>();
+  readonly #streams = new Set<AdmittedRequest>();
   #bytes = 0;
   #acceptedBytes = 0;
   #responseBytes = 0;
@@ -100,13 +111,13 @@ export class Admission {
     return this.#responseBytes;
   }
 
-  /**
-   * Admits a request, or returns the limit that is reached. `abort` is called if the request makes no progress. Urgent
-   * requests have some additional places, so that an overloaded replica can still report its health.
-   */
-  enter(nowMs: number, abort: () => void, urgent = false): AdmittedRequest | ReplicaError {
+  /** Admits a request, or returns the limit that is reached. `abort` is called if the request makes no progress. */
+  enter(nowMs: number, abort: () => void, kind: RequestKind = "ordinary"): AdmittedRequest | ReplicaError {
     const { inflightMaxRequests, inflightMaxBytes } = this.#limits;
-    if (this.#requests.size >= inflightMaxRequests + (urgent ? urgentPlaces : 0)) {
+    const urgent = kind === "urgent";
+    const takenPlaces = this.#requests.size - this.#waiting.size - this.#streams.size;
+    const isFull = takenPlaces >= inflightMaxRequests + (urgent ? urgentPlaces : 0);
+    if (isFull || (kind === "waiting" && this.#waiting.size >= inflightMaxRequests)) {
       return limitExceeded("inflight_max_requests", inflightMaxRequests, advice);
     }
     if (this.#bytes >= inflightMaxBytes && !urgent) {
@@ -114,6 +125,8 @@ export class Admission {
     }
     const request = new AdmittedRequest(this, abort, nowMs, this.#timeouts.bodyTimeoutMs);
     this.#requests.add(request);
+    if (kind === "waiting") this.#waiting.add(request);
+    if (kind === "stream") this.#streams.add(request);
     return request;
   }
 
@@ -165,6 +178,8 @@ export class Admission {
 
   leave(request: AdmittedRequest): void {
     this.#requests.delete(request);
+    this.#waiting.delete(request);
+    this.#streams.delete(request);
     this.#bytes -= request.heldBytes;
     this.#acceptedBytes -= request.acceptedBytes;
     this.#responseBytes -= request.responseBytes;

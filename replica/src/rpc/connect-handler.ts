@@ -22,7 +22,7 @@ import type { MethodMetrics, Metrics } from "../metrics.ts";
 import { replaceAuthority } from "../request-authority.ts";
 import { ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";
 import type { RequestContext } from "../runtime/request-context.ts";
-import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission.ts";
+import { type Admission, type AdmittedRequest, envelopeBytes, type RequestKind } from "./admission.ts";
 import { callKey, connectErrorFromThrown } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
 import type { ClientApi } from "./client-api.ts";
@@ -75,7 +75,7 @@ interface Route {
   readonly streaming: boolean;
   /** The request continues while it is answered. */
   readonly isConversation: boolean;
-  readonly urgent: boolean;
+  readonly kind: RequestKind;
   /** The server sets no time limit: the call ends at the caller's deadline or when the caller disconnects. */
   readonly isLong: boolean;
   readonly grpcNeedsHttp2: boolean;
@@ -113,7 +113,6 @@ export class ConnectHandler {
       const { service, method, requestPath } = handler;
       const metrics = options.metrics.method(service.typeName, method.name);
       const streaming = method.methodKind !== "unary";
-      const urgent = !streaming && urgentServices.has(service.typeName);
       const name = `${service.typeName}/${method.name}`;
       const isConversation = streaming && method.methodKind !== "server_streaming";
       const isLong = streaming || options.apis.some((api) => api.longCalls.some((one) => one === method));
@@ -125,7 +124,7 @@ export class ConnectHandler {
         metrics,
         streaming,
         isConversation,
-        urgent,
+        kind: streaming ? "ordinary" : kindOfUnary(service.typeName, isLong),
         isLong,
         grpcNeedsHttp2,
         errorFrom,
@@ -158,7 +157,7 @@ export class ConnectHandler {
       exchange.refuse(streams.refusal());
       return;
     }
-    const admitted = admission.enter(exchange.arrivedMs, () => abortRequest(request), route.urgent);
+    const admitted = admission.enter(exchange.arrivedMs, () => abortRequest(request), route.kind);
     if (admitted instanceof ReplicaError) {
       exchange.refuse(admitted);
       return;
@@ -381,6 +380,11 @@ class Exchange {
     const { name, isLong } = this.route;
     this.#options.requests.finished(this.#context, name, code, this.arrivedMs, { isLong });
   }
+}
+
+function kindOfUnary(service: string, isLong: boolean): RequestKind {
+  if (urgentServices.has(service)) return "urgent";
+  return isLong ? "waiting" : "ordinary";
 }
 
 function lacksHttp2(route: Route, { httpVersionMajor, headers }: NodeRequest): boolean {

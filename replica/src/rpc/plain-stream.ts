@@ -71,7 +71,7 @@ class PlainStream {
     const to = { log, request: context };
     const admitted = streams.isFull
       ? streams.refusal()
-      : admission.enter(this.#arrivedMs, () => abortRequest(this.#request));
+      : admission.enter(this.#arrivedMs, () => abortRequest(this.#request), "stream");
     if (admitted instanceof ReplicaError) {
       this.#refuse(admitted, to);
       return;

@@ -156,7 +156,9 @@ export const configSchema = z.object({
   sessionTtlMs: milliseconds
     .default(600_000)
     .describe("TTL of a session that specifies none; it ends after this time without a write"),
-  inflightMaxRequests: count.default(10_000).describe("most requests in progress"),
+  inflightMaxRequests: count
+    .default(10_000)
+    .describe("most requests in progress; as many calls of etcd's Lock and Campaign may wait in addition"),
   inflightMaxBytes: bytes.default(256 * MIB).describe("most bytes of requests and responses in progress"),
   connectionsMax: count.default(10_000).describe("most client connections"),
   streamsMax: count.default(10_000).describe("most streaming calls, such as watches, on all connections"),
