@@ -6,6 +6,7 @@ test("the chat revokes the lease of a person if the put of the key fails, becaus
   const left = new AbortController();
   let held = 0;
   const store = {
+    calls: {},
     prefix: () => store,
     watch: () => ({
       async *changes() {
