@@ -72,6 +72,25 @@ describe("recipes with a real replica", () => {
     expect(await withLock(client, "replaced", task, { ttlMs })).toContain("or replaced");
   });
 
+  it("the store refuses a write of a lock that is lost before its holder can notice", async () => {
+    const client = cluster().client();
+    const task = async (lock: Turn): Promise<void> => {
+      await client.delete("fenced/", { prefix: true });
+      await lock.put("unfenced", "1");
+    };
+    await expect(withLock(client, "fenced", task, { ttlMs: 600_000 })).rejects.toThrow("nothing was written");
+    expect(await client.getText("unfenced")).toBeUndefined();
+  });
+
+  it("a client that gives up its wait for a lock leaves no key in the line", async () => {
+    const client = cluster().client();
+    await withLock(client, "given-up", async () => {
+      const waiting = withLock(client, "given-up", () => {}, { waitMs: 0 });
+      await expect(waiting).rejects.toMatchObject({ reason: "deadline-exceeded" });
+      expect((await client.range({ prefix: "given-up/" })).keyValues).toHaveLength(1);
+    });
+  });
+
   it("the writes of a lock follow their options, and refuse those that they can't follow", async () => {
     const client = cluster().client();
     const lease = await client.lease();
