@@ -148,10 +148,11 @@ it("curl's user and password are accepted by the plain routes", async () => {
 });
 
 describe("a Kubernetes service account", () => {
+  const trust = (...keys: readonly object[]) =>
+    store.change({ action: "set-issuer", issuer, audience: "rstore", keys: JSON.stringify({ keys }) });
+
   it("is a user by its token, if issuer, audience, key and time are right", async () => {
     const [known, next] = await Promise.all([keyPair("1"), keyPair("2")]);
-    const trust = (...keys: readonly object[]) =>
-      store.change({ action: "set-issuer", issuer, audience: "rstore", keys: JSON.stringify({ keys }) });
     await trust(known.jwk);
     const read = async (token: Promise<string>) => reasonOf(clientWith({ token: await token }).get("app/a"));
     expect(await read(known.token()), "there is no such user yet").toBe("permission-denied");
@@ -178,23 +179,57 @@ describe("a Kubernetes service account", () => {
     expect(await read(next.token())).toBe("served");
   });
 
-  it("gets no more events after the end of its token", async () => {
-    const { jwk, token } = await keyPair("3");
-    const keys = JSON.stringify({ keys: [jwk] });
-    await store.change({ action: "set-issuer", issuer, audience: "rstore", keys });
-    const user = "system:serviceaccount:shop:watcher";
+  /** Opens a watch with a token of a new key and a new user, and receives one event. */
+  async function watching(name: string) {
+    const { jwk, token } = await keyPair(name);
+    await trust(jwk);
+    const user = `system:serviceaccount:shop:${name}`;
     await store.change({ action: "add-user", user, password: "" });
     await store.change({ action: "grant-role", user, role: "app" });
-    const watch = clientWith({ token: await token({ sub: user }) }).watch({ prefix: "app/" });
+    const client = clientWith({ token: await token({ sub: user }) });
+    const watch = client.watch({ prefix: "app/" });
     await watch.started();
     const events = watch[Symbol.asyncIterator]();
     const writer = clientWith(alice);
-    await writer.put("app/a", "seen");
-    expect((await events.next()).value).toMatchObject({ type: "put" });
+    const nextEvent = async () => {
+      await writer.put("app/a", "1");
+      return reasonOf(events.next());
+    };
+    expect(await nextEvent()).toBe("served");
+    return { jwk, client, nextEvent };
+  }
+
+  it("gets no more events after the end of its token", async () => {
+    const { nextEvent } = await watching("ended");
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 2 * 3_600_000 });
     onTestFinished(() => void vi.useRealTimers());
-    await writer.put("app/a", "hidden");
-    expect(await reasonOf(events.next())).toBe("unauthenticated");
+    expect(await nextEvent()).toBe("unauthenticated");
+  });
+
+  it.each([
+    ["deleted", () => store.change({ action: "delete-issuer", issuer })],
+    ["replaced", async () => trust((await keyPair("replaced")).jwk)],
+    [
+      "narrowed",
+      (jwk: object) =>
+        store.change({
+          action: "set-issuer",
+          issuer,
+          audience: "other",
+          keys: JSON.stringify({ keys: [jwk] }),
+        }),
+    ],
+  ])("gets no more keys or events after its issuer was %s", async (name, change) => {
+    const { jwk, client, nextEvent } = await watching(name);
+    await change(jwk);
+    expect(await reasonOf(client.get("app/a"))).toBe("unauthenticated");
+    expect(await nextEvent()).toBe("unauthenticated");
+  });
+
+  it("still gets events after its issuer got another key", async () => {
+    const { jwk, nextEvent } = await watching("kept");
+    await trust(jwk, (await keyPair("added")).jwk);
+    expect(await nextEvent()).toBe("served");
   });
 });
 

@@ -16,7 +16,7 @@ interface GuardedWatchesOptions {
 
 /**
  * The watches of one caller. After a change of users or roles, nothing more is sent that the caller may no longer read, and
- * nothing at all after the end of its token.
+ * nothing at all after the end of its token or a change of the token's issuer.
  */
 export class GuardedWatches<Note> implements WatchStream<Note> {
   readonly #stream: WatchStream<Note>;
@@ -46,16 +46,21 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   async next(): ReturnType<WatchStream<Note>["next"]> {
     const output = await this.#stream.next();
     if (output?.type === "compacted") this.#ranges.delete(output.id);
-    if (output !== undefined && this.#hasTokenEnded()) this.#end("token has ended");
     const rules = this.#options.rules();
+    if (output !== undefined && rules?.isEnabled) this.#checkToken(rules);
     if (rules !== undefined && rules.revision !== this.#checkedRevision) this.#check(rules);
     return output;
   }
 
-  #hasTokenEnded(): boolean {
-    const { caller, rules } = this.#options;
-    if (caller === undefined || caller instanceof ReplicaError || caller.endsMs === undefined) return false;
-    return Date.now() >= caller.endsMs && rules()?.isEnabled === true;
+  #checkToken(rules: AccessState): void {
+    const { caller } = this.#options;
+    if (caller instanceof ReplicaError || caller?.token === undefined) return;
+    const { endsMs, issuer } = caller.token;
+    if (Date.now() >= endsMs) this.#end("token has ended");
+    const stored = rules.issuer(issuer.issuer);
+    if (stored?.keys !== issuer.keys || stored.audience !== issuer.audience) {
+      this.#end("token is from an issuer that was changed or deleted");
+    }
   }
 
   /** The caller opens its watches again, and learns which of them it may no longer have. */

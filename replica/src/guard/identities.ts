@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import type { Issuer } from "../apply/access-change.ts";
 import type { User } from "../apply/access-records.ts";
 import type { AccessState } from "../apply/access-state.ts";
 import type { Caller } from "../apply/operation.ts";
@@ -20,9 +21,9 @@ import { CLOCK_TOLERANCE_SECONDS, Tokens, type VerifiedToken } from "./tokens.ts
 /** Well below the time that clients give a connection with its login. */
 const MAJORITY_WAIT_MS = 500;
 
-/** Who calls, and until when. A login has no end here: a new password ends it. */
 export interface IdentifiedCaller extends Caller {
-  readonly endsMs?: number;
+  /** The token of a service account. A login has no end here: a new password ends it. */
+  readonly token?: { readonly endsMs: number; readonly issuer: Issuer };
 }
 
 /** Finds out which user a request comes from. */
@@ -128,9 +129,11 @@ export class Identities implements Logins {
   }
 }
 
-function callerWith({ user, sinceRevision, expiresMs }: VerifiedToken, rules: AccessState): IdentifiedCaller {
-  if (sinceRevision === undefined) {
-    return { ...callerNamed(user, rules), endsMs: expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS };
+function callerWith(token: VerifiedToken, rules: AccessState): IdentifiedCaller {
+  const { user, sinceRevision, expiresMs, verifiedBy } = token;
+  if ("issuer" in verifiedBy) {
+    const endsMs = expiresMs + 1000 * CLOCK_TOLERANCE_SECONDS;
+    return { ...callerNamed(user, rules), token: { endsMs, issuer: verifiedBy } };
   }
   if (rules.user(user)?.sinceRevision !== sinceRevision) throw loginEnded();
   return callerNamed(user, rules);
