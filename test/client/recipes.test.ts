@@ -116,6 +116,17 @@ describe("recipes with a real replica", () => {
     expect(await queue.length()).toBe(1);
   });
 
+  it("the claim of a job ends with the lease of its worker, and the job stays", async () => {
+    const client = cluster().client();
+    const queue = new Queue(client, "failed");
+    await queue.push("job");
+    await expect(queue.take(() => Promise.reject(new Error("the task fails")))).rejects.toThrow(
+      "the task fails",
+    );
+    expect((await client.range({ prefix: "failed/claim/" })).keyValues).toEqual([]);
+    expect(await queue.take(({ value }) => textFrom(value))).toBe("job");
+  });
+
   it("a queue takes the jobs of many pushes at once, each at its first attempt", async () => {
     const client = cluster().client();
     const txn = vi.spyOn(Object.getPrototypeOf(client.prefix("many/")), "txn");
