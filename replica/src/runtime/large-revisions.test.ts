@@ -1,9 +1,12 @@
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
+import { limits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
+import type { WatchRequestTarget, WatchStream } from "./replica-api.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
 
 const keys = 200;
 const everything = { start: Buffer.alloc(0), end: Buffer.alloc(0) };
+const deletes = { id: 1, range: everything, start: undefined, previous: false, puts: false, deletes: true };
 
 let harness: DeskHarness;
 beforeEach(() => {
@@ -23,17 +26,17 @@ function deleteKeys(): void {
   harness.store.delete({ ...everything, previous: false, expectedModRevision: undefined });
 }
 
+function open(targets: readonly WatchRequestTarget[]): WatchStream {
+  return harness.desk.open({ targets, progressIntervalMs: undefined, isInteractive: true });
+}
+
 function openIdle(count: number): void {
-  for (let i = 0; i < count; i += 1)
-    harness.desk.open({ targets: [], progressIntervalMs: undefined, isInteractive: true });
+  for (let i = 0; i < count; i += 1) open([]);
 }
 
 /** The outputs of a new stream that watches deletes. */
 function watchDeletes(start?: number): string[] {
-  const target = { id: 1, range: everything, start, previous: false, puts: false, deletes: true };
-  return collect(
-    harness.desk.open({ targets: [target], progressIntervalMs: undefined, isInteractive: true }),
-  );
+  return collect(open([{ ...deletes, start }]));
 }
 
 /** The number of events in each output with events. */
@@ -49,11 +52,61 @@ test("a large revision arrives in one output, although many other streams are op
   expect(sizesOf(outputs)).toEqual([keys]);
 });
 
-test("only a limited number of streams exceed their share at once, and the others get parts", async () => {
-  const streams = [watchDeletes(), watchDeletes(), watchDeletes(), watchDeletes()];
+test("each stream gets a large revision in one output, although only a few may exceed their share at once", async () => {
+  const streams = Array.from({ length: 7 }, () => watchDeletes());
   deleteKeys();
   await harness.turn();
-  expect(streams.map((outputs) => sizesOf(outputs).length > 1).sort()).toEqual([false, false, true, true]);
+  expect(streams.map(sizesOf)).toEqual(streams.map(() => [keys]));
+});
+
+test("each watch of a stream gets a large revision in one output", async () => {
+  const targets = [1, 2, 3].map((id) => ({ ...deletes, id }));
+  const streams = Array.from({ length: 5 }, () => collect(open(targets)));
+  deleteKeys();
+  await harness.turn();
+  expect(streams.map(sizesOf)).toEqual(streams.map(() => [keys, keys, keys]));
+});
+
+describe("while callers that don't read hold all memory for large revisions", () => {
+  let stalled: WatchStream[];
+  let outputs: string[];
+
+  beforeEach(async () => {
+    openIdle(100);
+    stalled = [open([deletes]), open([deletes])];
+    deleteKeys();
+    await harness.turn();
+    outputs = watchDeletes(keys + 2);
+    await harness.turn();
+  });
+
+  test("another stream waits, and gets the revision in parts after a limited time", async () => {
+    expect(sizesOf(outputs)).toEqual([]);
+    await harness.clock.idle(limits.watchLargeStallMaxMs);
+    expect(sizesOf(outputs).length).toBeGreaterThan(1);
+    expect(sizesOf(outputs).reduce((sum, size) => sum + size, 0)).toBe(keys);
+  });
+
+  test.each<[string, (stream: WatchStream) => unknown]>([
+    ["reads", collect],
+    ["closes its stream", (stream) => stream.close()],
+    ["cancels its watch", (stream) => stream.cancel(deletes.id)],
+  ])("another stream gets the revision in one output when one of them %s", async (_, act) => {
+    act(stalled[0]!);
+    await harness.turn();
+    expect(sizesOf(outputs)).toEqual([keys]);
+  });
+
+  test("a waiting watch that is cancelled takes no memory from later ones", async () => {
+    const waiting = open([{ ...deletes, start: keys + 2 }]);
+    await harness.turn();
+    const later = watchDeletes(keys + 2);
+    await harness.turn();
+    waiting.cancel(deletes.id);
+    stalled[0]!.close();
+    await harness.turn();
+    expect(sizesOf(later)).toEqual([keys]);
+  });
 });
 
 test("another stream may exceed its share when the earlier ones have taken their revisions", async () => {

@@ -194,8 +194,10 @@ export const limits = {
    */
   watchRevisionMaxBytes: 16 * 1024 * 1024,
   watchRevisionsMaxBytes: 256 * 1024 * 1024,
-  /** This many streams at once may exceed their share of `watchRevisionsMaxBytes`. */
+  /** This many streams at once may exceed their share of `watchRevisionsMaxBytes`. The others wait for their turn. */
   watchLargeStreamsMax: 4,
+  /** If none of those streams finishes its revision in this time, the others get theirs in parts. */
+  watchLargeStallMaxMs: 10_000,
   /** Removed members that lag behind are kept as peers for this long. */
   leaverMaxMs: 30_000,
   /** Entries that stay in the log below the durable applied index. */

@@ -46,7 +46,15 @@ export class WatchDesk {
     const { machine, limits } = parts;
     this.#parts = parts;
     this.pacer = new WatchPacer(parts.clock, limits);
-    this.#revisionRoom = new RevisionRoom(limits);
+    this.#revisionRoom = new RevisionRoom({
+      clock: parts.clock,
+      limits,
+      streams: () => this.#streams.size,
+      resume: (call) => {
+        this.#watches.retryClaims(call);
+        this.#continue();
+      },
+    });
     this.#watches = new Watches(machine.store, { messageMaxBytes: limits.watchMessageMaxBytes });
   }
 
@@ -62,12 +70,13 @@ export class WatchDesk {
     const { targets, progressIntervalMs } = request;
     this.#refuseTooMany(0, targets.length);
     const { config, limits } = this.#parts;
-    const revisionMaxBytes = (call: WatchCall, neededBytes: number): number =>
-      this.#revisionRoom.maxBytes(call, neededBytes, this.#streams.size);
     const stream = new OpenStream(this, request, {
       maxBytes: () => Math.min(limits.watchStreamMaxBytes, limits.watchStreamsMaxBytes / this.#streams.size),
       messageMaxBytes: limits.watchMessageMaxBytes,
-      ...(request.isInteractive && { revisionMaxBytes }),
+      ...(request.isInteractive && {
+        revisionMaxBytes: (call) => this.#revisionRoom.maxBytes(call),
+        claimMemory: (watch, revision) => this.#revisionRoom.claim(watch, revision),
+      }),
     });
     this.#streams.add(stream);
     this.#add(stream, targets);
@@ -102,6 +111,7 @@ export class WatchDesk {
   /** See {@link WatchStream.cancel}. */
   cancel({ call }: OpenStream, id: number): boolean {
     const isCancelled = this.#watches.cancel(call, id);
+    this.#revisionRoom.shrank(call);
     this.#answerProgress();
     this.#continue();
     return isCancelled;
@@ -126,6 +136,7 @@ export class WatchDesk {
   take({ call }: OpenStream): WatchOutput | WatchNote | undefined {
     const output = this.#watches.take(call);
     if (output === undefined) return undefined;
+    this.#revisionRoom.shrank(call);
     const { metrics } = this.#parts;
     if (output.type === "events") metrics.watchEvents.increment(output.events.length);
     if (output.type === "compacted") metrics.watchesCompacted.increment();

@@ -40,9 +40,14 @@ export interface WatchCallOptions {
   /**
    * Each revision up to this size is sent in one output, and no other output comes between the parts of a larger one.
    * Undefined: revisions above `messageMaxBytes` are sent in parts, with outputs of other watches in between. The
-   * limit may change, and may be raised for a call that needs more.
+   * limit may change.
    */
-  readonly revisionMaxBytes?: (call: WatchCall, neededBytes: number) => number;
+  readonly revisionMaxBytes?: (call: WatchCall) => number;
+  /**
+   * Called before a revision is split, and may raise `revisionMaxBytes`. If it returns false, the watch waits for
+   * `Watches.retryClaims`, and then reads the revision again.
+   */
+  readonly claimMemory?: (watch: Watch, revision: number) => boolean;
   /** Called when there is an output to take. */
   readonly wake: () => void;
 }
@@ -54,6 +59,8 @@ export class WatchCall {
   readonly watches: Map<number, Watch> = new Map();
   /** Watches that wait for space. */
   readonly parked: Set<Watch> = new Set();
+  /** Watches that wait for the memory for a large revision. */
+  readonly claiming: Set<Watch> = new Set();
   /** The watch that had not caught up at the last check. It is checked first. */
   late: Watch | undefined;
   #bytes = 0;
@@ -67,10 +74,20 @@ export class WatchCall {
     return this.#options.revisionMaxBytes !== undefined;
   }
 
-  /** A larger revision is sent in parts. `neededBytes`: what a watch is about to hold of one. */
-  revisionMaxBytes(neededBytes = 0): number {
+  /** A larger revision is sent in parts. */
+  get revisionMaxBytes(): number {
     const { revisionMaxBytes, messageMaxBytes } = this.#options;
-    return revisionMaxBytes === undefined ? messageMaxBytes : revisionMaxBytes(this, neededBytes);
+    return revisionMaxBytes === undefined ? messageMaxBytes : revisionMaxBytes(this);
+  }
+
+  /** Returns false if the watch must wait. */
+  claimMemory(watch: Watch, revision: number): boolean {
+    return this.#options.claimMemory?.(watch, revision) ?? true;
+  }
+
+  /** Whether the caller has taken enough outputs for all watches to continue. */
+  get hasCaughtUp(): boolean {
+    return this.#bytes <= this.#options.maxBytes() / 2;
   }
 
   /** The size of all events that the call holds, including those that its watches still collect. */
@@ -96,7 +113,7 @@ export class WatchCall {
     if (this.#outputs.openId === watch.target.id) return this.#outputs.bytes < maxBytes;
     if (!isInRevision) return this.#bytes < maxBytes;
     // Only the taking of an output resumes a watch. So the watch that holds all events goes on, even if the limits shrink.
-    return this.#bytes === watch.bytes || this.#bytes < maxBytes + this.revisionMaxBytes();
+    return this.#bytes === watch.bytes || this.#bytes < maxBytes + this.revisionMaxBytes;
   }
 
   /** Removes the watches from `parked` that can continue, because the caller has taken enough outputs. */
@@ -104,7 +121,7 @@ export class WatchCall {
     if (this.parked.size === 0) return [];
     const enoughBytes = this.#options.maxBytes() / 2;
     const { openWatch } = this;
-    if (this.#bytes <= enoughBytes) {
+    if (this.hasCaughtUp) {
       const resumed = [...this.parked];
       this.parked.clear();
       return resumed;

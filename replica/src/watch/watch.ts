@@ -72,15 +72,27 @@ export class Watch {
     return Number(this.#events.at(-1)?.keyValue.modRevision) === revision;
   }
 
-  /** An output contains complete revisions, unless one is larger than the call accepts at once. */
-  gather(event: WatchEvent, messageMaxBytes: number): void {
-    if (!this.isGathering(Number(event.keyValue.modRevision))) this.#earlierEvents = this.#events.length;
+  get isInParts(): boolean {
+    return this.#isInParts;
+  }
+
+  /**
+   * An output contains complete revisions, unless one is larger than the call accepts at once. Returns false, without
+   * the event, if the watch must wait for the memory for this revision.
+   */
+  gather(event: WatchEvent, messageMaxBytes: number): boolean {
+    const revision = Number(event.keyValue.modRevision);
+    if (!this.isGathering(revision)) this.#earlierEvents = this.#events.length;
     if (this.#bytes + event.bytes > messageMaxBytes) this.handEarlier();
     const neededBytes = this.#bytes + event.bytes;
-    if (neededBytes > this.call.revisionMaxBytes(neededBytes)) this.hand(true);
+    if (this.#bytes > 0 && neededBytes > this.call.revisionMaxBytes) {
+      if (!this.#isInParts && !this.call.claimMemory(this, revision)) return false;
+      if (neededBytes > this.call.revisionMaxBytes) this.hand(true);
+    }
     this.#events.push(event);
     this.#bytes += event.bytes;
     this.call.reserve(event.bytes);
+    return true;
   }
 
   /**

@@ -107,6 +107,7 @@ export class Watches {
     if (group?.watches.size === 0) this.#leave(group);
     call.watches.delete(watch.target.id);
     call.parked.delete(watch);
+    call.claiming.delete(watch);
     this.#size--;
   }
 
@@ -115,6 +116,13 @@ export class Watches {
     const output = call.take();
     this.#resume(call);
     return output;
+  }
+
+  /** Watches that waited for the memory for a large revision read it again, as soon as their call has space. */
+  retryClaims(call: WatchCall): void {
+    for (const watch of call.claiming) call.parked.add(watch);
+    call.claiming.clear();
+    this.#resume(call);
   }
 
   #resume(call: WatchCall): void {
@@ -281,7 +289,13 @@ export class Watches {
     let event: EventRecord | undefined;
     let plain: WatchEvent | undefined;
     let full: WatchEvent | undefined;
-    let parked: Watch[] | undefined;
+    let stopped: Watch[] | undefined;
+    const stop = (watch: Watch, waiting: Set<Watch>): void => {
+      watch.stopAt({ main, sub });
+      waiting.add(watch);
+      stopped ??= [];
+      stopped.push(watch);
+    };
     // No watch matches most events, so only the key is decoded first.
     group.index.match(eventKeyText(record), (watch) => {
       const { target, call } = watch;
@@ -290,20 +304,15 @@ export class Watches {
       if (state.deleted ? !target.deletes : !target.puts) return;
       meter.spend(0);
       if (!call.hasRoom(watch, watch.isGathering(main))) {
-        watch.stopAt({ main, sub });
-        parked ??= [];
-        parked.push(watch);
+        stop(watch, call.parked);
         return;
       }
       plain ??= plainEvent(this.#copies.of(keyValueOf(state, key, value)));
       if (target.previous) full ??= withPrevious(plain, store.before(event), this.#copies);
-      watch.gather(target.previous ? full! : plain, messageMaxBytes);
-      group.gathering.add(watch);
+      if (watch.gather(target.previous ? full! : plain, messageMaxBytes)) group.gathering.add(watch);
+      else stop(watch, call.claiming);
     });
-    for (const watch of parked ?? []) {
-      group.remove(watch);
-      watch.call.parked.add(watch);
-    }
+    for (const watch of stopped ?? []) group.remove(watch);
   }
 }
 
