@@ -77,7 +77,7 @@ export const knownDifferences: readonly KnownDifference[] = [
       "Clients such as jetcd resume from there when the connection breaks, and would miss the events between.",
   },
   {
-    call: "Watch without `fragment`: the events of one revision, plus 200 bytes for each, exceed 16 MiB. If more than four streams of a member get large revisions at once, the limit of the others is at most 256 MiB divided by the number of open streams, or 1 MiB if that is more",
+    call: "Watch without `fragment`: the events of one revision, plus 200 bytes for each, exceed 16 MiB. If four streams of a member have not read their large revisions for 10 s, the limit of the others is at most 256 MiB divided by the number of open streams, or 1 MiB if that is more",
     etcd: "sends them in one response",
     rstore:
       "sends several responses. All but the last have `fragment`, and the previous revision in their header. Go's client joins them, and gets the revision itself in each header",

@@ -75,7 +75,7 @@ export const limits = {
   compactionSamplesMax: 100,
   /** Pause before a write is sent to another leader. */
   leaderRetryMs: 50,
-  /** A replica that stops waits this long for calls in progress. */
+  /** A replica that stops waits this long for calls in progress, and for watches that have a part of a revision. */
   drainMaxMs: 5000,
   /** Records of the store that are verified in one step. */
   scrubMaxRecords: 500,

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "./clock.ts";
 import { encodeOutcomes } from "./forwarding-codec.ts";
 import type { Lifecycle } from "./lifecycle.ts";
@@ -47,6 +47,37 @@ describe("a member that has stopped rejects all callers", () => {
     await drained;
     await written;
   });
+});
+
+test("a member that stops first sends the rest of a revision to a watch of the etcd API", async () => {
+  const { member, close } = await openLoneMember({
+    limits: { watchMessageMaxBytes: 500, watchRevisionMaxBytes: 500 },
+  });
+  onTestFinished(close);
+  const options = { deadlineMs: soon(), forward: true };
+  const range = { start: Buffer.alloc(0), end: Buffer.alloc(0) };
+  const puts = ["a", "b", "c", "d", "e"].map((key) => ({ ...anyPut(), key: Buffer.from(key) }));
+  await member.writes.write(puts, options);
+  const stream = member.watches.open({
+    targets: [{ id: 1, range, start: undefined, previous: false, puts: false, deletes: true }],
+    progressIntervalMs: undefined,
+    isInteractive: true,
+  });
+  await stream.next();
+  await member.writes.write(
+    [{ type: "delete", ...range, previous: false, expectedModRevision: undefined }],
+    options,
+  );
+  expect(await stream.next()).toMatchObject({ partial: true });
+
+  const stopped = member.drain().then(() => member.stop(stopping));
+  for (const partial of [true, false]) {
+    await member.onLoop(() => {});
+    await member.onLoop(() => {});
+    expect(await stream.next()).toMatchObject({ partial });
+  }
+  await expect(stream.next()).rejects.toBe(stopping);
+  await stopped;
 });
 
 test("a forwarded write is in progress until it is applied on this member", async () => {

@@ -114,7 +114,11 @@ export class Member {
     this.peers = new PeerDirectory(this.id, (peers) => transport.setPeers(peers), limits, parts.versions);
     this.#waiters = new MemberWaiters({
       leader: () => this.leader,
-      isIdle: () => this.#queue.unanswered === 0 && this.proposals.pending === 0 && this.reads.pending === 0,
+      isIdle: () =>
+        this.#queue.unanswered === 0 &&
+        this.proposals.pending === 0 &&
+        this.reads.pending === 0 &&
+        !this.watches.isInRevision,
       revision: () => this.machine.store.revision,
       isSettled: (index) => this.node.configuration.index >= index && this.node.isConfigurationSettled(),
     });

@@ -64,6 +64,12 @@ export class WatchDesk {
     return { open: this.#watches.size, max: this.#parts.config.watchesMax, waiting };
   }
 
+  /** Whether a caller has only a part of a revision. Some clients of etcd miss the rest if their stream ends then. */
+  get isInRevision(): boolean {
+    for (const stream of this.#streams) if (stream.isInRevision) return true;
+    return false;
+  }
+
   /** Throws ReplicaError. */
   open<Note>(request: WatchRequest): WatchStream<Note> {
     if (this.#closed !== undefined) throw this.#closed;
@@ -284,6 +290,10 @@ class OpenStream implements WatchStream<unknown> {
   #message: PacedMessage | undefined;
   /** Bytes of later outputs that the pacer has counted with an earlier one. */
   #countedBytes = 0;
+  /** Whether the last output was a part of a revision that an interactive caller expects to be whole. */
+  #isAfterPart = false;
+  /** From the first such part until the last one is sent, which is when the caller asks for the next output. */
+  isInRevision = false;
   cancelTimer: () => void = () => {};
 
   constructor(desk: WatchDesk, request: WatchRequest, options: Omit<WatchCallOptions, "wake">) {
@@ -294,6 +304,7 @@ class OpenStream implements WatchStream<unknown> {
 
   async next(): Promise<WatchOutput | WatchNote | undefined> {
     this.#endMessage();
+    this.isInRevision = this.#isAfterPart;
     for (;;) {
       if (this.#error !== undefined) throw this.#error;
       if (this.#isClosed) return undefined;
@@ -303,7 +314,11 @@ class OpenStream implements WatchStream<unknown> {
         continue;
       }
       const output = this.#desk.take(this);
-      if (output !== undefined) return output;
+      if (output !== undefined) {
+        this.#isAfterPart = this.call.hasWholeRevisions && output.type === "events" && output.partial;
+        this.isInRevision ||= this.#isAfterPart;
+        return output;
+      }
       if (this.call.watches.size === 0 && !this.request.isInteractive) return undefined;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
