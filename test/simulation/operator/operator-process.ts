@@ -145,8 +145,9 @@ export class OperatorProcess {
     await this.#call();
     const status = statusFrom(input, planned, turn.resource.status);
     if (JSON.stringify(status) !== JSON.stringify(turn.resource.status)) {
-      statusRules.writing(status, turn);
+      // A status that is refused as outdated misleads nobody.
       api.writeStatus(turn.resource.version, status);
+      statusRules.writing(status, turn);
     }
     if (failure !== undefined) throw failure;
     return planned.requeueAfterSeconds;
