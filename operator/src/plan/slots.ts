@@ -12,6 +12,7 @@ import {
   recordedVoters,
   removalOf,
   slotsInConflict,
+  unrecordedVoters,
   type View,
 } from "./view.ts";
 
@@ -64,8 +65,10 @@ export function planKnownProcesses(view: View): Outcome {
     ...memberSlots(view),
     ...slotsInConflict(view).map(({ index }) => index),
   ];
-  // Until a leader has reported the members, any disk may be needed to elect one.
-  const isUnreported = view.configuration === undefined && recordedVoters(view).length === 0;
+  // Until a leader has reported all members, any disk may be needed to elect one.
+  const isUnreported =
+    view.configuration === undefined &&
+    (recordedVoters(view).length === 0 || unrecordedVoters(view).size > 0);
   const slots = isUnreported ? [...known, ...slotsWithDisks(view)] : known;
   return {
     steps: startSlots(view, Math.max(-1, ...slots) + 1, "the disk in this slot may belong to a member"),

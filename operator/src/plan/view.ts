@@ -74,6 +74,14 @@ export function recordedVoters({ input }: View): readonly MemberStatus[] {
   return (input.status.members ?? []).filter(({ role }) => role !== "Learner");
 }
 
+/** The voters that replicas wait for, and that the status does not list. */
+export function unrecordedVoters({ input }: View): ReadonlySet<MemberId> {
+  const missed = input.slots.flatMap(({ report }) =>
+    report.kind === "member" ? (report.disconnectedVoters ?? []) : [],
+  );
+  return new Set(missed.filter((id) => !input.status.members?.some((member) => member.id === id)));
+}
+
 /** The member id on the slot's disk, if the replica reports it. */
 export function reportedId(slot: Slot | undefined): MemberId | undefined {
   const report = slot?.report;

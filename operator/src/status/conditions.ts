@@ -6,7 +6,14 @@ import type { Finding } from "../plan/outcome.ts";
 import type { Plan } from "../plan/plan.ts";
 import { majority } from "../plan/quorum-guard.ts";
 import { describeSlots } from "../plan/slots.ts";
-import { counted, hasLostStore, recordedVoters, reportedId, type View } from "../plan/view.ts";
+import {
+  counted,
+  hasLostStore,
+  recordedVoters,
+  reportedId,
+  unrecordedVoters,
+  type View,
+} from "../plan/view.ts";
 
 interface Verdict {
   readonly status: ConditionStatus;
@@ -91,13 +98,8 @@ function lostStoresNote(view: View, down: readonly number[], voters: number): st
 }
 
 /** Status learns the members only from a leader. If it is older than the disks, it counts the wrong voters. */
-function unrecordedVotersNote({ input }: View): string {
-  const missed = input.slots.flatMap(({ report }) =>
-    report.kind === "member" ? (report.disconnectedVoters ?? []) : [],
-  );
-  const unrecorded = new Set(
-    missed.filter((id) => !input.status.members?.some((member) => member.id === id)),
-  );
+function unrecordedVotersNote(view: View): string {
+  const unrecorded = unrecordedVoters(view);
   if (unrecorded.size === 0) return "";
   return `. Replicas also wait for ${counted(unrecorded.size, "voter")} that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md`;
 }

@@ -252,3 +252,15 @@ steps:
   - "restartSlot 2 pod-2 force # the node of the process is out-of-service"
 conditions:
   Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (ImagePull). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+---
+title: "a member is started although it is above the wanted slots and the status does not list it"
+given:
+  spec: { replicas: 1 }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots: [ { says: leaderless a 30, disconnected: b }, { says: silent 5, replica: none } ]
+steps:
+  - "startSlot 1 # the disk in this slot may belong to a member"
+conditions:
+  Available: 'False NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 1 voter that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: 'True NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 1 voter that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
