@@ -15,6 +15,8 @@ export class ApiServer {
   readonly #now: () => number;
   #resource: SimResource;
   #history: Kept[] = [];
+  /** Every version, for restores. */
+  readonly #backups: Kept[] = [];
   /** Called after a change outside of status. */
   onEdit: () => void = () => {};
 
@@ -60,13 +62,22 @@ export class ApiServer {
     this.onEdit();
   }
 
+  /** Sets spec and status back to an earlier time. Versions from before the restore can't be read any more. */
+  restore(atUs: number): void {
+    this.#write((this.#backups.findLast((kept) => kept.atUs <= atUs) ?? this.#backups[0]!).resource);
+    this.#history = this.#history.slice(-1);
+    this.onEdit();
+  }
+
   #write(change: Partial<SimResource>): void {
     this.#resource = { ...this.#resource, ...change, version: this.#resource.version + 1 };
     this.#keep();
   }
 
   #keep(): void {
-    this.#history.push({ atUs: this.#now(), resource: this.#resource });
+    const kept = { atUs: this.#now(), resource: this.#resource };
+    this.#backups.push(kept);
+    this.#history.push(kept);
     if (this.#history.length > HISTORY) this.#history.shift();
   }
 }

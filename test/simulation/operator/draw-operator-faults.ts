@@ -8,14 +8,17 @@ interface Draw {
   readonly lastMs: () => number;
 }
 
-type Drawer<K extends OperatorFaultKind> = (draw: Draw) => Extract<Fault, { kind: K }>;
+/** Restores have their own random numbers (`drawRestores`). */
+type DrawnKind = Exclude<OperatorFaultKind, "restore-resource">;
+
+type Drawer<K extends DrawnKind> = (draw: Draw) => Extract<Fault, { kind: K }>;
 
 const anySlot = ({ random, shape }: Draw): number =>
   random.between(0, random.chance(0.7) ? shape.members - 1 : shape.slots - 1);
 
 const chances = [0, 0, 0.05, 0.2, 0.5] as const;
 
-export const operatorFaultDrawers: { readonly [K in OperatorFaultKind]: Drawer<K> } = {
+const operatorFaultDrawers: { readonly [K in DrawnKind]: Drawer<K> } = {
   "edit-replicas": ({ random, shape }) => ({
     kind: "edit-replicas",
     replicas: random.pick([1, 1, 2, 3, 3, 4, 5, 7].filter((n) => n <= shape.slots)),
@@ -67,7 +70,7 @@ export const operatorFaultDrawers: { readonly [K in OperatorFaultKind]: Drawer<K
   }),
 };
 
-const usualWeights: Readonly<Record<OperatorFaultKind, number>> = {
+const usualWeights: Readonly<Record<DrawnKind, number>> = {
   "edit-replicas": 4,
   "edit-template": 1,
   "lose-node": 2,
@@ -97,10 +100,10 @@ export function drawOperatorFaults(
   const gapMeanMs = random.pick(isShort ? [300, 800, 1500] : [500, 1500, 4000]);
   const lastMeanMs = random.pick([300, 1000, 3000]);
   const share = random.pick([0.3, 0.6, 1]);
-  const kinds = Object.keys(operatorFaultDrawers) as OperatorFaultKind[];
+  const kinds = Object.keys(operatorFaultDrawers) as DrawnKind[];
   const weights = Object.fromEntries(
     kinds.map((kind) => [kind, kind === "edit-replicas" || random.chance(share) ? usualWeights[kind] : 0]),
-  ) as Record<OperatorFaultKind, number>;
+  ) as Record<DrawnKind, number>;
   if (theme === "rollouts") weights["edit-template"] = rolloutWeight;
   const draw: Draw = {
     random,
@@ -113,6 +116,18 @@ export function drawOperatorFaults(
     if (atMs >= shape.durationMs) return faults;
     faults.push({ atMs, fault: operatorFaultDrawers[pickWeighted(random, weights)](draw) });
   }
+}
+
+/** Restores of the resource. They come late in a run, when the store has had time to change. */
+export function drawRestores(seed: number, { durationMs }: Shape): PlannedFault[] {
+  const random = new Random(seed, "restores");
+  return Array.from({ length: random.pick([0, 0, 0, 0, 1, 1, 2, 3]) }, () => {
+    const atMs = random.between(Math.round(durationMs / 3), durationMs - 1);
+    // The longest times reach back into the bootstrap.
+    const agoMs = random.between(0, atMs + 2000);
+    const downMs = random.pick([5, 100, 1000]);
+    return { atMs, fault: { kind: "restore-resource", agoMs, withNamespace: random.chance(0.5), downMs } };
+  });
 }
 
 /** A claim is deleted. From then on, the eviction of another member is tried again and again. */

@@ -107,6 +107,13 @@ const recreate: Apply<"recreate-resource"> = (context, fault) => {
   operator.recreate(fault.replicas, fault.downMs);
 };
 
+const restore: Apply<"restore-resource"> = ({ operator, cluster }, { agoMs, withNamespace, downMs }) => {
+  // When every process ends, volumes that are marked as deleted are removed with their data.
+  if (withNamespace && operator.platform.places.some(({ claim }) => claim?.deleting === true)) return;
+  cluster.world.coverage.count("operator.restored");
+  operator.restore(agoMs, withNamespace, downMs);
+};
+
 function mayLose(context: FaultContext, { slot }: Place): boolean {
   const refusal = context.losses.refusal(slot);
   if (refusal !== undefined) context.say(() => `skipped: ${refusal}`);
@@ -131,6 +138,7 @@ export const operatorFaults = {
   "delete-claim": withOperator(deleteClaim),
   "evict-pod": withOperator(evictPod),
   "recreate-resource": withOperator(recreate),
+  "restore-resource": withOperator(restore),
   "crash-operator": withOperator(({ operator }, { calls, downMs }) => operator.crash(calls, downMs)),
   "pause-operator": withOperator(({ operator }, { calls, forMs }) => operator.pause(calls, forMs)),
   "operator-weather": withOperator(({ operator, later }, { weather, forMs }) => {

@@ -145,6 +145,12 @@ export class SimPlatform {
     this.#history.splice(0);
   }
 
+  /** Claims that are restored from a backup keep their volumes, and get new UIDs. */
+  renewClaims(): void {
+    for (const place of this.places) place.claim &&= { ...place.claim, uid: this.#name("claim") };
+    this.#history.splice(0);
+  }
+
   #remember(): void {
     this.#rememberedUs = this.#parts.world.nowUs;
     this.#history.push(this.objects());

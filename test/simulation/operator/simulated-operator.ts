@@ -139,6 +139,20 @@ export class SimulatedOperator {
     });
   }
 
+  /** Sets the resource back while no operator runs. */
+  restore(agoMs: number, withNamespace: boolean, downMs: number): void {
+    const { world } = this.#parts.cluster;
+    for (const process of this.#processes) process.end();
+    if (withNamespace) {
+      this.platform.dropOwned();
+      this.platform.renewClaims();
+    }
+    // The restored status can't tell that the newcomers of its scale-out have had a vote since.
+    this.truth.everVoters.clear();
+    this.api.restore(world.nowUs - agoMs * 1000);
+    world.at(downMs * 1000, () => this.#launch());
+  }
+
   /** From now on, an attempt to add replicas may be aborted. */
   beginFaults(): void {
     const { catchUpDeadlineSeconds } = this.#parts.shape;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { operatorFaultDrawers } from "../operator/draw-operator-faults.ts";
+import { operatorFaults } from "../operator/operator-faults.ts";
 import { drawPlan } from "./draw-plan.ts";
 import { faultDrawers } from "./fault-drawers.ts";
 import type { FaultKind, Plan } from "./types.ts";
@@ -16,7 +16,7 @@ test("a seed always gives the same plan, and another seed a different one", () =
 
 test("500 seeds contain every kind of fault, every number of members, quiet runs and storms", () => {
   const kinds = new Set(plans.flatMap(({ faults }) => faults.map(({ fault }) => fault.kind)));
-  const drawn = { ...faultDrawers, ...operatorFaultDrawers, ...upgradeFaults };
+  const drawn = { ...faultDrawers, ...operatorFaults, ...upgradeFaults };
   expect([...kinds].sort()).toEqual(Object.keys(drawn).sort());
   expect(new Set(plans.map(({ shape }) => shape.members))).toEqual(new Set([1, 2, 3, 4, 5, 6, 7]));
   expect(plans.some(({ faults }) => faults.length === 0)).toBe(true);

@@ -1,4 +1,4 @@
-import { drawOperatorFaults } from "../operator/draw-operator-faults.ts";
+import { drawOperatorFaults, drawRestores } from "../operator/draw-operator-faults.ts";
 import { drawFaults } from "./draw-faults.ts";
 import { drawShape } from "./draw-shape.ts";
 import type { DrawOptions, Plan } from "./types.ts";
@@ -11,6 +11,9 @@ export function drawPlan(seed: number, options: DrawOptions = {}): Plan {
   const faults = drawFaults(seed, drawn, options);
   if (shape.operator === undefined && shape.upgrade === undefined) return { seed, shape, faults };
   const ofOperator = shape.operator === undefined ? [] : drawOperatorFaults(seed, shape, options);
-  const all = [...faults, ...ofOperator, ...drawUpgradeFaults(seed, shape)];
+  // The museum asks for themes, and its mutations need no restores.
+  const restores =
+    shape.operator === undefined || options.theme !== undefined ? [] : drawRestores(seed, shape);
+  const all = [...faults, ...ofOperator, ...restores, ...drawUpgradeFaults(seed, shape)];
   return { seed, shape, faults: all.sort((a, b) => a.atMs - b.atMs) };
 }

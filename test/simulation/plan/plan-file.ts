@@ -1,5 +1,5 @@
 import { readTextFile } from "@rstore/proto/program/text-file";
-import { operatorFaultDrawers } from "../operator/draw-operator-faults.ts";
+import { operatorFaults } from "../operator/operator-faults.ts";
 import { faultDrawers } from "./fault-drawers.ts";
 import type { Plan } from "./types.ts";
 import { upgradeFaultKind } from "./upgrade-faults.ts";
@@ -35,7 +35,7 @@ function problemOf(plan: Partial<Plan> | null): string | undefined {
   const unknown = faults.find(
     ({ atMs, fault }) =>
       typeof atMs !== "number" ||
-      !(fault?.kind === upgradeFaultKind || fault?.kind in { ...faultDrawers, ...operatorFaultDrawers }),
+      !(fault?.kind === upgradeFaultKind || fault?.kind in { ...faultDrawers, ...operatorFaults }),
   );
   return unknown === undefined ? undefined : `it has no fault ${JSON.stringify(unknown)}`;
 }

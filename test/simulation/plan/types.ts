@@ -261,6 +261,16 @@ export type OperatorFault =
       readonly without: readonly number[];
       readonly downMs: number;
     }
+  /**
+   * The resource goes back in time with its status, and the disks don't. `withNamespace`: the pods end, and the claims get
+   * new UIDs.
+   */
+  | {
+      readonly kind: "restore-resource";
+      readonly agoMs: number;
+      readonly withNamespace: boolean;
+      readonly downMs: number;
+    }
   /** The operator ends after this number of further calls, between two steps. */
   | { readonly kind: "crash-operator"; readonly calls: number; readonly downMs: number }
   /** Another operator takes over before this one continues. */

@@ -101,6 +101,7 @@ export const counters = [
   "operator.claim-deleted",
   "operator.spec-edited",
   "operator.recreated",
+  "operator.restored",
   "operator.drained",
   "operator.node-lost",
   "operator.stale-view",
