@@ -39,7 +39,7 @@ export interface Scenario {
   readonly drift?: readonly string[];
 }
 
-/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `no-inodes a`, `stalled a`, `no-commit a`, `no-status a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
+/** `says`: `member a`, `full a`, `no-room a`, `no-room-to-create a` and `no-room-to-receive a` (a snapshot), `no-inodes a`, `stalled a`, `no-commit a`, `no-status a`, `lost-directory a`, `denied-directory a`, `stalled-leaderless a`, `blank b`, `removed c@7`, `stale a`, `refused a`, `refused-serving a`, `leaderless a` (`leaderless a 300`: for so many seconds; `leaderless a 300 2@90`: its log ends at index 90 of term 2), `lost-directory-leaderless a 300 2@90`, `denied-directory-leaderless a 300`, `lost-store a` (its log ends at 2@100), `foreign x`, `silent 30`, `damaged`. */
 export interface SlotScenario {
   readonly says?: string;
   /** The voters to which the member has no connection. */
@@ -272,6 +272,8 @@ function reportFrom(text: string, nowSeconds: number): Report {
       return { ...member, incarnation: 2n };
     case "refused":
       return { ...member, leaderless: true, refused: true };
+    case "refused-serving":
+      return { ...member, refused: true };
     case "leaderless":
     case "lost-directory-leaderless":
     case "denied-directory-leaderless":

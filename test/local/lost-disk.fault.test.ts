@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
@@ -92,6 +92,32 @@ describe("lost data directories", { timeout: 240_000 }, () => {
     await second.saw("rstore is ready: 3 members");
     expect(memberIds(folder().resource())).toEqual(memberIds(before));
     expect((await folder().client().get("kept")).keyValue).toBeDefined();
+  });
+
+  it("of two of three replicas, replaced by old copies that elect a leader: reports the member with the newer writes (B2)", async () => {
+    const copyOf = (slot: number): string => join(folder().path, `copy-${slot}`);
+    expect(await (await started()).end()).toBe(0);
+    for (const slot of [0, 1]) cpSync(folder().replicaDir(slot), copyOf(slot), { recursive: true });
+    const run = folder().start();
+    await run.saw("rstore is ready: 3 members");
+    await folder().client().put("newer", "here");
+    // The third member has to keep running, because it remembers the starts of its peers in memory.
+    run.child.kill("SIGSTOP");
+    for (const slot of [0, 1]) process.kill(folder().replicas().get(slot)!, "SIGKILL");
+    await eventually("both replicas have ended", () => folder().replicas().size === 1);
+    for (const slot of [0, 1]) {
+      removeDir(slot);
+      renameSync(copyOf(slot), folder().replicaDir(slot));
+    }
+    run.child.kill("SIGCONT");
+    await run.saw("the only copy of newer writes may be in slot 2");
+    await eventually(
+      "the conflict is recorded",
+      () => folder().resource().status.diskConflict?.slots?.includes(2),
+      {
+        timeoutMs: patienceMs,
+      },
+    );
   });
 
   it("after damage to a log, the member is removed, its directory is deleted, and a new one joins (B10)", async () => {

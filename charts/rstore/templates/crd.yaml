@@ -1551,7 +1551,7 @@ spec:
                   description: Index of the last committed configuration that a leader has reported. A leader with a lower one runs on an old copy of its disk.
                   type: string
                 diskConflict:
-                  description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when the claim of the old copy is deleted.
+                  description: Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when claim and pod of the old copy are deleted.
                   type: object
                   properties:
                     reason:

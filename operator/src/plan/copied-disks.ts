@@ -44,8 +44,8 @@ export function explainCopiedDisks(view: View): readonly Finding[] {
  * a change of members between the reads can't make the leader seem outdated.
  */
 export function explainOutdatedLeader(view: View): readonly Finding[] {
-  const newer = newerThanLeader(view);
-  if (newer.length === 0) return [];
+  const newer = joinedAfterLeader(view);
+  if (newer.length === 0) return explainRefusedLeader(view);
   const leader = describeSlot(view.slotOf(view.configuration?.leader ?? ""));
   const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
   const text =
@@ -53,8 +53,35 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
 }
 
+/**
+ * Reports a leader that was elected although a member refuses its disk, as when most volumes were restored from snapshots.
+ * That member looks like the broken one, and may have the only copy of the newer writes.
+ */
+function explainRefusedLeader(view: View): readonly Finding[] {
+  const newer = apartFromRefusedLeader(view);
+  if (newer.length === 0) return [];
+  const old = slotsOf(view, orderedSlots(view).filter(isOldCopy));
+  const problem = `the leader runs on an old copy of its disk, and the only copy of newer writes may be in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
+  const text = `Nothing is changed until you delete either the claims of the old copies, in ${old}, or those of the newer members`;
+  return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
+}
+
+/** Whether another member refuses the disk because it has gone back in time. */
+export function isOldCopy({ report }: Slot): boolean {
+  return report.kind === "member" && report.refused === true;
+}
+
+/** The slots of the voters that don't follow a leader whose disk is refused. The leader does not report which of them refuses it. */
+function apartFromRefusedLeader(view: View): readonly Slot[] {
+  const leader = view.slotHolding(view.configuration?.leader ?? "");
+  if (leader === undefined || !isOldCopy(leader)) return [];
+  return orderedSlots(view).filter(
+    (slot) => view.voterAt(slot.index)?.active === false && mayKeepData(slot) && !isOldCopy(slot),
+  );
+}
+
 /** The slots of members that have joined after the configuration of the leader, by their own report or by the status. */
-function newerThanLeader(view: View): readonly Slot[] {
+function joinedAfterLeader(view: View): readonly Slot[] {
   const { configuration } = view;
   if (configuration === undefined) return [];
   const hasGoneBack = configuration.index < BigInt(view.input.status.configurationIndex ?? 0);
@@ -91,7 +118,7 @@ export function diskConflictOf(view: View): DiskConflict | undefined {
     .flat()
     .filter(({ report }) => report.kind === "member");
   if (copies.length > 0) return { reason: "DiskCopied", slots: indicesOf(copies) };
-  const newer = newerThanLeader(view);
+  const newer = [...new Set([...joinedAfterLeader(view), ...apartFromRefusedLeader(view)])];
   const leader = view.slotHolding(view.configuration?.leader ?? "");
   if (newer.length === 0 || leader === undefined) return undefined;
   return { reason: "LeaderOutdated", slots: indicesOf([leader, ...newer]) };

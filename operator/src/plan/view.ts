@@ -182,7 +182,12 @@ export function slotsInConflict(view: View): readonly Slot[] {
     claims,
     slots: recorded = slotsOfClaims(view, claims),
   } = view.input.status.diskConflict ?? {};
-  const slots = recorded.flatMap((index) => view.slot(index) ?? []).filter(mayKeepData);
+  // An old copy on a deleted claim leads until its process ends, and could remove the newer members.
+  const isOldCopyRunning = ({ index, report }: Slot): boolean =>
+    reason === "LeaderOutdated" && index === recorded[0] && report.kind === "member";
+  const slots = recorded
+    .flatMap((index) => view.slot(index) ?? [])
+    .filter((slot) => mayKeepData(slot) || isOldCopyRunning(slot));
   const isOldCopyGone = reason === "LeaderOutdated" && slots[0]?.index !== recorded[0];
   return slots.length < 2 || isOldCopyGone ? [] : slots;
 }

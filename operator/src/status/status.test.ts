@@ -79,6 +79,14 @@ it.each<[string, Scenario, object | undefined]>([
     outdated,
   ],
   [
+    "a refused leader and the member that does not follow it",
+    {
+      configuration: { voters: "a b c", dead: "b" },
+      slots: [{ says: "refused-serving a" }, { says: "leaderless b" }, { says: "refused-serving c" }],
+    },
+    outdated,
+  ],
+  [
     "the same slots until the old copy leads again",
     { status: { diskConflict: outdated }, slots: [{ says: "leaderless a" }, { says: "leaderless b" }] },
     outdated,

@@ -112,7 +112,7 @@ export const statusSchema = z
       })
       .optional()
       .describe(
-        "Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when the claim of the old copy is deleted.",
+        "Disks of which each may have writes that the others lack. While one of them does not answer, the operator only starts their replicas. The record ends when only one of the disks is left, or when claim and pod of the old copy are deleted.",
       ),
     restore: restoreStatusSchema.optional(),
     backup: backupStatusSchema.optional(),

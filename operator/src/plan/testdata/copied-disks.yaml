@@ -253,6 +253,36 @@ steps:
 conditions:
   Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (ImagePull). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
 ---
+title: "two restored volumes elect a leader: the member that refuses them is not blamed (B2)"
+given:
+  configuration: { voters: a b c, dead: c }
+  slots: [ { says: refused-serving a }, { says: refused-serving b }, { says: leaderless c 300 } ]
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims of the old copies, in slots 0, 1, or those of the newer members"
+---
+title: "the member that refuses the leader keeps its lost claim past the deadline"
+given:
+  configuration: { voters: a b c, dead: c }
+  slots: [ { says: refused-serving a }, { says: member b }, { says: silent 900, local: true, node: unreachable 900 } ]
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims of the old copies, in slot 0, or those of the newer members"
+---
+title: "restored volumes go on when the member that refused them has a new disk"
+given:
+  configuration: { voters: a b c, dead: c }
+  slots: [ { says: refused-serving a }, { says: refused-serving b }, { says: blank c2 } ]
+steps:
+  - "setBudget 2 of 0 1 # evictions must leave 2 of the voters in slots 0, 1"
+  - "changeMembership @10 voters a b c learners c2 # add learners: c2 (slot 2)"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True ChangingMembers: add learners: c2 (slot 2)"
+  Degraded: "True Replacing: the disks of c (slot 2) are lost; new members are catching up"
+---
 title: "a member is started although it is above the wanted slots and the status does not list it"
 given:
   spec: { replicas: 1 }
@@ -264,3 +294,14 @@ conditions:
   Available: 'False NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 1 voter that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: 'True NoQuorum: 1 of 1 voters are down or know no leader: slot 0. Replicas also wait for 1 voter that this status does not list. If the control plane was restored, see "After a restore of the control plane" in docs/guide/troubleshooting.md'
+---
+title: "an old copy does not remove a newer member between the deletions of its claim and its pod"
+given:
+  status: { diskConflict: { reason: LeaderOutdated, slots: [ 0, 2 ] } }
+  configuration: { voters: a b c, dead: c }
+  budget: 3
+  slots: [ { says: member a, claim: deleting, deleted: 1 }, { says: member b, claim: deleting, deleted: 1 }, { says: damaged } ]
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True LeaderOutdated: slot 0 has led on an old copy of its disk, and slot 2 may have newer writes. Nothing is changed until the operator gets an answer from slot 2. If that is impossible, remove the data of either slot 0 or slot 2"

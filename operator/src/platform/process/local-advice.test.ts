@@ -127,3 +127,10 @@ test("the advice for a leader on an old directory is to export its keys and move
     /--endpoints http:\/\/r1 r1.jsonl`.*move away \/s\/replica-1, and start the store again/,
   );
 });
+
+test("the advice for a refused leader names the directories of all old copies", () => {
+  const says = ["refused-serving a", "refused-serving b", "leaderless c"];
+  expect(adviceFor(says, { configuration: { voters: "a b c", dead: "c" } })).toContain(
+    "move away /s/replica-0 and /s/replica-1, and",
+  );
+});

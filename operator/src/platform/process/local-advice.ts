@@ -1,6 +1,6 @@
 import { shellWord } from "@rstore/proto/program/shell-word";
 import type { MemberId } from "../../api/v1alpha1/types.ts";
-import { copiesByMember, hasOneAcceptedCopy } from "../../plan/copied-disks.ts";
+import { copiesByMember, hasOneAcceptedCopy, isOldCopy } from "../../plan/copied-disks.ts";
 import type { Slot } from "../../plan/observation.ts";
 import type { AdviceCode } from "../../plan/outcome.ts";
 import { hasLostStore, isRefused, reportedId } from "../../plan/view.ts";
@@ -70,7 +70,9 @@ function keepNewerMembers(context: AdviceContext): string {
     (slot) => slot.report.kind === "member" && reportedId(slot) === context.leader,
   );
   if (old === undefined) return "Keep all directories until the leader answers";
-  return `${saveKeys([old], context)}. To go on with the data of the newer members, stop the store, move away ${context.dataDir(old.index)}, and start the store again. To go back to the old copy instead, move away the directories of the newer members`;
+  const copies = context.slots.filter((slot) => slot === old || isOldCopy(slot));
+  const directories = copies.map(({ index }) => context.dataDir(index)).join(" and ");
+  return `${saveKeys([old], context)}. To go on with the data of the newer members, stop the store, move away ${directories}, and start the store again. To go back to the old copy instead, move away the directories of the newer members`;
 }
 
 function saveKeys(slots: readonly Slot[], { clientUrl }: AdviceContext): string {
