@@ -17,6 +17,8 @@ export class ApiServer {
   #history: Kept[] = [];
   /** Every version, for restores. */
   readonly #backups: Kept[] = [];
+  /** How often the resource was restored. */
+  restores = 0;
   /** Called after a change outside of status. */
   onEdit: () => void = () => {};
 
@@ -64,6 +66,7 @@ export class ApiServer {
 
   /** Sets spec and status back to an earlier time. Versions from before the restore can't be read any more. */
   restore(atUs: number): void {
+    this.restores += 1;
     this.#write((this.#backups.findLast((kept) => kept.atUs <= atUs) ?? this.#backups[0]!).resource);
     this.#history = this.#history.slice(-1);
     this.onEdit();

@@ -238,7 +238,7 @@ export class OperatorProcess {
   }
 
   async #attempt(step: Step, turn: TurnState): Promise<void> {
-    const { cluster, name, random, weather } = this.#parts;
+    const { api, cluster, name, random, weather } = this.#parts;
     const { world } = cluster;
     await this.#call();
     world.say(name, () => describe(step));
@@ -246,7 +246,10 @@ export class OperatorProcess {
     if (random.chance(lost)) throw new CallFailed("the call was lost");
     if (random.chance(late)) {
       const captured = { ...turn };
+      const { restores } = api;
       world.at(random.between(0, LATE_MAX_US), () => {
+        // A real restore takes longer than a call can be delayed. It also removes the latch that guards the call.
+        if (api.restores !== restores) return;
         world.coverage.count("operator.acted-late");
         world.say(name, () => `late: ${describe(step)}`);
         this.#act(step, captured).catch((error: unknown) => {
