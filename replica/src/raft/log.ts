@@ -21,6 +21,14 @@ export class LostEntriesError extends AssertionError {
   }
 }
 
+/** The leader lacks a committed entry, so the disks that elected it have lost durable data (B2). */
+export class LostCommitError extends AssertionError {
+  constructor(message: string) {
+    super(message);
+    this.name = "LostCommitError";
+  }
+}
+
 /**
  * The log: durable entries, read through {@link LogStorage}, followed by those that are being written.
  *

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { describeMessage } from "./describe.ts";
-import { LostEntriesError } from "./log.ts";
+import { LostCommitError, LostEntriesError } from "./log.ts";
 import { MemoryStorage } from "./memory-storage.ts";
 import { configuration, entry, SoloMember } from "./solo-member.ts";
 
@@ -136,4 +136,10 @@ test("a member stops if it has another entry than the one that it acknowledged t
 test("an append that does not match is only rejected if it is beyond the acknowledged entries, or of a later leader", () => {
   expect(() => heartbeatAfterStart(2n).append(2n, 3n, [3n, 3n], [])).not.toThrow();
   expect(() => heartbeatAfterStart(2n).append(3n, 4n, [4n, 2n], [])).not.toThrow();
+});
+
+test("a member does not blame its own disk if the leader lacks an entry that the member has committed (B2)", () => {
+  const solo = heartbeatAfterStart(3n);
+  solo.append(3n, 4n, [1n, 1n], []);
+  expect(() => solo.append(3n, 4n, [4n, 2n], [])).toThrow(LostCommitError);
 });

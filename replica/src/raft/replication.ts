@@ -1,5 +1,4 @@
-import { assert } from "../assert.ts";
-import { LostEntriesError } from "./log.ts";
+import { LostCommitError, LostEntriesError } from "./log.ts";
 import { higher, lower } from "./position.ts";
 import { jointPosition } from "./quorum/joint.ts";
 import type { Raft } from "./raft.ts";
@@ -115,7 +114,9 @@ function handleRejection(raft: Raft, progress: Progress, message: AppendEntriesR
 }
 
 function handleAcceptance(raft: Raft, progress: Progress, index: bigint): void {
-  assert(index <= raft.log.lastIndex, "a follower acknowledged entries that were never sent");
+  if (index > raft.log.lastIndex) {
+    throw new LostCommitError("this member leads, and a follower acknowledged entries that were never sent");
+  }
   const isNews = progress.maybeUpdate(index);
   if (!isNews && !(index === progress.match && progress.state === "probe")) return;
   const isFound = progress.state !== "replicate";
@@ -157,6 +158,9 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
+    if (previousIndex === log.committed) {
+      throw new LostCommitError(`this member has committed another entry ${previousIndex} than the leader`);
+    }
     // The disk is an old copy. It could never catch up, because a leader does not send acknowledged entries again (B2).
     if (previousIndex <= raft.acknowledgedIndex) {
       throw new LostEntriesError(`entry ${previousIndex} is not the leader's entry of term ${previousTerm}`);

@@ -1,7 +1,7 @@
 import { systemCodeOf } from "@rstore/proto/words/system-errors";
 import { DivergedError } from "../apply/state-hashes.ts";
 import { FatalError } from "../errors.ts";
-import { LostEntriesError } from "../raft/log.ts";
+import { LostCommitError, LostEntriesError } from "../raft/log.ts";
 import { deniedError } from "../storage/fatal-gate.ts";
 import { diskReason, FAILED_DISK_ADVICE, isDenied, machineAdvice } from "../storage/io-error.ts";
 import { StorageError } from "../storage/types.ts";
@@ -32,6 +32,11 @@ export function asFatal(error: unknown): FatalError {
   }
   if (error instanceof DivergedError) {
     const why = `${error.message}. Compare the other members with \`rstore hash\`. If they agree and are a majority: keep this data directory for an examination, remove the member and add a new, empty one. If most replicas end like this: the leader's state is the wrong one, so stop the writers, start these replicas again, and transfer leadership first. Afterwards take a full backup, since earlier ones may have the wrong state`;
+    return new FatalError("diverged", why, { cause: error });
+  }
+  // Not corruptLog: the operator would delete the disk, which may have the only copy of acknowledged writes.
+  if (error instanceof LostCommitError) {
+    const why = `the leader lacks committed entries (${message}), as after disks were restored from snapshots. Keep all data directories. Stop the members that were restored, and go on with a disk that was not: see docs/guide/backup.md#when-the-majority-is-lost-for-good`;
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {
