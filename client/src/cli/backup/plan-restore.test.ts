@@ -76,6 +76,15 @@ describe("the plan of a restore", () => {
     expect(() => planRestore([], "/b")).toThrow("/b has no backup");
   });
 
+  it.each(["10 20", "10 20 30 30-40"])(
+    "with %s names the full copy after a revision that it lacks",
+    (backups) => {
+      expect(() => plan(backups, 12)).toThrow(
+        "/b leads up to revision 10, and the changes between 10 and 20 are missing: revision 12 can't be restored. The next full copy is of revision 20 (1970-01-01T00:20:00.000Z)",
+      );
+    },
+  );
+
   it("lists the clusters that have backups if the given cluster has none", () => {
     expect(() => planRestore([entry("10")], "/b", { clusterId: "c1" })).toThrow(
       "/b has no backup of cluster c1. It has backups of:\n  00000000000000c1, last at",

@@ -104,11 +104,20 @@ export function planRestore(entries: readonly BackupEntry[], place: string, goal
   const files = followFrom(full, own, goal);
   const reached = files.at(-1)!.revision;
   const later = own.find(({ afterRevision }) => afterRevision > reached);
-  const gap = later && `the changes between ${reached} and ${later.afterRevision} are missing`;
+  const nextCopy = copies.findLast(({ revision }) => revision > reached);
+  const gapEnd = Math.min(
+    later?.afterRevision ?? Number.POSITIVE_INFINITY,
+    nextCopy?.revision ?? Number.POSITIVE_INFINITY,
+  );
+  const gap =
+    gapEnd === Number.POSITIVE_INFINITY
+      ? undefined
+      : `the changes between ${reached} and ${gapEnd} are missing`;
   if (goal.revision === undefined) return { files, revision: reached, gap };
   if (reached >= goal.revision) return { files, revision: goal.revision, gap: undefined };
+  const next = nextCopy === undefined ? "" : `. The next full copy is of ${stateText(nextCopy)}`;
   throw new BackupError(
-    `${where} leads up to revision ${reached}, and ${gap ?? "nothing after it"}: revision ${wanted} can't be restored`,
+    `${where} leads up to revision ${reached}, and ${gap ?? "nothing after it"}: revision ${wanted} can't be restored${next}`,
   );
 }
 
@@ -162,8 +171,11 @@ function noCopy(copies: readonly BackupEntry[], place: string, wanted: number): 
         : `${place} has only increments: the full copy before them is missing`,
     );
   }
-  const time = new Date(oldest.timeMs).toISOString();
   return new BackupError(
-    `the oldest full copy in ${place} is of revision ${oldest.revision} (${time}): revision ${wanted} can't be restored`,
+    `the oldest full copy in ${place} is of ${stateText(oldest)}: revision ${wanted} can't be restored`,
   );
+}
+
+function stateText({ revision, timeMs }: BackupEntry): string {
+  return `revision ${revision} (${new Date(timeMs).toISOString()})`;
 }
