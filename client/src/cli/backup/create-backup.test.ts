@@ -56,10 +56,11 @@ function times(count: number, error: Error): Error[] {
 }
 
 /** Reads a backup that breaks off once with each error. Returns the lines for the user. */
-async function readAfterBreaks(errors: Error[]): Promise<string[]> {
+async function readAfterBreaks(errors: Error[], admit?: () => Promise<void>): Promise<string[]> {
   const pause = vi.spyOn(pauses, "pause").mockResolvedValue();
   onTestFinished(() => pause.mockRestore());
   async function* breakingBackup(request: ReadBackupRequest) {
+    await admit?.();
     for await (const response of readBackup(request)) {
       yield response;
       if (errors.length > 0) throw errors.shift();
@@ -81,6 +82,14 @@ async function readAfterBreaks(errors: Error[]): Promise<string[]> {
   expect(last).toBe("end");
   return lines;
 }
+
+test("the error itself says that replicas have no backups, because --follow prints no advice", async () => {
+  const released = new ConnectError("not found; try /status", Code.Unimplemented);
+  await expect(readAfterBreaks([], () => Promise.reject(released))).rejects.toMatchObject({
+    reason: "unimplemented",
+    message: expect.stringMatching(/0\.1\.0.*rstore export/),
+  });
+});
 
 test("a backup that keeps breaking off names the time limit of a proxy once, and goes on", async () => {
   const lines = await readAfterBreaks(times(4, timeLimit));

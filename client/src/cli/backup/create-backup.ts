@@ -46,6 +46,8 @@ const BREAKS_MAX = 30;
 /** A full member ends each backup until it has removed its compacted history. These attempts take about an hour. */
 const NOT_READY_BREAKS_MAX = 600;
 const PROXY_ADVICE = "remove the proxy's time limit for responses, or call a replica directly";
+const TOO_OLD =
+  "the replicas can't make backups, as with version 0.1.0: upgrade them, or save their keys with `rstore export`";
 
 /**
  * Writes the changes since the last backup of this cluster, or a full copy if there is none, some changes were
@@ -99,7 +101,9 @@ export async function* readParts(client: Client, options: CreateOptions): AsyncG
     }
   } catch (error) {
     if (signal.aborted) throw new BackupError("the backup was interrupted", { cause: error });
-    if (!(error instanceof RstoreError) || error.reason !== "future-revision") throw error;
+    if (!(error instanceof RstoreError)) throw error;
+    if (error.reason === "unimplemented") throw new RstoreError(error.reason, TOO_OLD, { cause: error });
+    if (error.reason !== "future-revision") throw error;
     const behind = `is behind the last backup, which has revision ${request.afterRevision}`;
     const message = serializable
       ? `the answering member ${behind}: if a majority is up, leave out --serializable`
