@@ -6,6 +6,7 @@ import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
 import { expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import type { Client } from "./client.ts";
+import { Endpoints } from "./endpoints.ts";
 import * as pauses from "./pause.ts";
 import { readBackup } from "./read-backup.ts";
 import { clientOf, closedUrl, ends, failure, replica } from "./testing/client-harness.ts";
@@ -43,6 +44,22 @@ test("a backup is read from a follower, also if the client doesn't know the lead
   expect(await partsFrom([leader!, follower!])).toEqual(["begin", 2n]);
   expect(await partsFrom([follower!, leader!])).toEqual(["begin", 2n]);
   expect(await partsFrom([leader!])).toEqual(["begin", 1n]);
+});
+
+test.each([
+  ["have no backups, as in version 0.1.0", new ConnectError("not found", Code.Unimplemented)],
+  ["have compacted the history", wireError(Reason.COMPACTED, Outcome.NOT_APPLIED)],
+])("a backup is read from the leader if the followers %s", async (_, error) => {
+  // Followers are preferred only while they don't rest after a failure.
+  vi.spyOn(Endpoints.prototype, "failed").mockReturnValue();
+  ends.push(() => vi.restoreAllMocks());
+  const refuse = (): never => {
+    throw error;
+  };
+  const followers = [await replica({ readBackup: refuse }), await replica({ readBackup: refuse })];
+  const client = clientOf([...(await members(1n)), ...followers]);
+  for (let i = 0; i < 3; i++) expect((await partsOf(client)).at(-1)).toBe(1n);
+  await expect(partsFrom(followers)).rejects.toThrow(error.rawMessage);
 });
 
 test("a copy whose replica failed starts again without rests, since replicas may go on failing", async () => {

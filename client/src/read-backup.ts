@@ -52,10 +52,15 @@ export async function* readBackup(
   /** The error since the last part that explains most. */
   let failure: Failure | undefined;
   const damagedUrls = new Set<string>();
+  /** The endpoints that have failed since the last part. */
+  const failedUrls = new Set<string>();
+  /** Set after a refusal that may not hold for other replicas. Each of them is asked then, also the leader. */
+  let isAskingAll = false;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
     const nowMs = performance.now();
-    const endpoint = failure === undefined ? givenEndpoint(endpoints, nowMs) : endpoints.follower(nowMs);
+    let endpoint = failure === undefined ? givenEndpoint(endpoints, nowMs) : endpoints.follower(nowMs);
+    if (isAskingAll && failedUrls.has(endpoint.url)) endpoint = unasked(endpoints, failedUrls) ?? endpoint;
     const left = new AbortController();
     let isSwitching = false;
     try {
@@ -74,6 +79,7 @@ export async function* readBackup(
         }
         attempts = 0;
         failure = undefined;
+        failedUrls.clear();
         // If this replica fails.
         withoutRests = true;
         yield part;
@@ -84,7 +90,10 @@ export async function* readBackup(
       const error = attemptErrorFrom(thrown);
       // Another replica may be newer, or may have kept more history.
       const isOthers = error.reason === "unimplemented" || error.reason === "compacted";
-      if (!passes(error) && !(isOthers && attempts < endpoints.urls.length)) throw finalError(error);
+      isAskingAll ||= isOthers;
+      failedUrls.add(endpoint.url);
+      const isLast = attempts > 0 && unasked(endpoints, failedUrls) === undefined;
+      if (isOthers ? isLast : !passes(error)) throw finalError(error);
       const isDamaged = error.facts.subject === DAMAGED_STORE;
       if (isDamaged) {
         damagedUrls.add(endpoint.url);
@@ -124,6 +133,11 @@ function givenEndpoint(endpoints: Endpoints, nowMs: number): Endpoint {
     leader = endpoint;
   }
   return leader ?? endpoints.follower(nowMs);
+}
+
+function unasked(endpoints: Endpoints, failedUrls: ReadonlySet<string>): Endpoint | undefined {
+  const url = endpoints.urls.find((url) => !failedUrls.has(url));
+  return url === undefined ? undefined : endpoints.at(url);
 }
 
 /** A missing majority or damage explains more than an endpoint that is down, and a given endpoint more than a learned one. */
