@@ -49,24 +49,41 @@ export class StatusWriter {
    * spec: the API server would remove it with this write.
    */
   async replace(whole: StatusChange): Promise<void> {
-    const status = plain(whole);
+    let status = plain(whole);
     if (isDeepStrictEqual(status, this.current)) return;
-    const next = { ...this.#resource, status };
-    const resource = await this.#send(next);
+    const resource = await this.#send(status, { isStrict: true }).catch((error: unknown) => {
+      const isOfStatus = isKubeError(error, "unknown-field") && !/"spec\./.test((error as Error).message);
+      if (!isOfStatus) throw error;
+      status = withEarlierRecords(status, this.current);
+      return this.#send(status, { isStrict: false });
+    });
     this.#written(findDropped(status, resource.status, "status"));
     // With dropped fields, so that a store at rest is not written each time.
     this.#resource = { ...resource, status };
   }
 
-  async #send(next: ReplicatedStore): Promise<ReplicatedStore> {
-    const object = next as unknown as CustomObject;
-    const answer = await this.#client.replaceStatus(object, { isStrict: true }).catch((error: unknown) => {
-      const isOfStatus = isKubeError(error, "unknown-field") && !/"spec\./.test((error as Error).message);
-      if (isOfStatus) return this.#client.replaceStatus(object);
-      throw error;
-    });
-    return answer as unknown as ReplicatedStore;
+  async #send(status: ReplicatedStoreStatus, options: { isStrict: boolean }): Promise<ReplicatedStore> {
+    const object = { ...this.#resource, status } as unknown as CustomObject;
+    return (await this.#client.replaceStatus(object, options)) as unknown as ReplicatedStore;
   }
+}
+
+/**
+ * An older definition drops the slots of conflicting disks, so only the claims that an earlier operator recorded still
+ * protect these disks. That definition also refuses a `diskConflict` without `claims`.
+ */
+function withEarlierRecords(
+  next: ReplicatedStoreStatus,
+  before: ReplicatedStoreStatus,
+): ReplicatedStoreStatus {
+  const { foreignSlots, diskConflict } = next;
+  const claims =
+    before.diskConflict?.reason === diskConflict?.reason ? before.diskConflict?.claims : undefined;
+  return plain({
+    ...next,
+    ...(foreignSlots !== undefined && { foreignClaims: before.foreignClaims }),
+    ...(diskConflict !== undefined && { diskConflict: { ...diskConflict, claims: claims ?? [] } }),
+  });
 }
 
 /** The path of the first field of `sent` that `kept` lacks. */
