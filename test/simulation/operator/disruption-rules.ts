@@ -109,7 +109,15 @@ export class DisruptionRules {
     if (voter === undefined) return;
     const isSmall = this.#configuration().voters.length <= 2;
     if (isSmall) return;
-    const others = [...this.#takenDown.keys()].filter((id) => id !== voter && !basis.dead.has(id));
+    // A member on a deleted claim does not wait for a crash loop, which may never end.
+    const isGivenUp = ({ slot }: Place): boolean =>
+      place.claim?.deleting === true &&
+      basis.input.slots.some(
+        ({ index, replica }) => index === slot.index && replica?.waiting === "CrashLoop",
+      );
+    const others = [...this.#takenDown].filter(
+      ([id, other]) => id !== voter && !basis.dead.has(id) && !isGivenUp(other),
+    );
     if (basis.alive.has(voter) && others.length > 0) {
       this.#fail("one-disruption", `${place.slot.name} is restarted before ${others.length} others are back`);
     }
