@@ -27,6 +27,7 @@ export class Truth {
   readonly #lastAliveUs = new Map<MemberId, number>();
   readonly #aliveSinceUs = new Map<MemberId, number>();
   readonly #clusterIds = new Set<bigint>();
+  #highestCommit = 0n;
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
@@ -40,8 +41,11 @@ export class Truth {
   look(): void {
     const { world } = this.#cluster;
     this.#lookAtDisks();
+    const hasCommitted = this.#lookAtCommits();
     const leader = establishedLeader(this.#cluster);
     if (leader === undefined) {
+      // A leader can be established and step down between two looks.
+      if (hasCommitted) this.leaderlessSinceUs = world.nowUs;
       this.leaderlessSinceUs ??= world.nowUs;
       this.#aliveSinceUs.clear();
       return;
@@ -82,6 +86,16 @@ export class Truth {
 
   #runs(id: MemberId): boolean {
     return this.#cluster.slots.some(({ member, life }) => member?.id === id && life?.isPaused === false);
+  }
+
+  /** Whether an entry was committed since the last look. */
+  #lookAtCommits(): boolean {
+    const before = this.#highestCommit;
+    for (const { member } of this.#cluster.slots) {
+      const committed = member?.node.log.committed ?? 0n;
+      if (committed > this.#highestCommit) this.#highestCommit = committed;
+    }
+    return this.#highestCommit > before;
   }
 
   #lookAtDisks(): void {
