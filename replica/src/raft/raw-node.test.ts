@@ -190,7 +190,7 @@ describe("leader", () => {
   test("throws on an acknowledgement of entries that were never sent", () => {
     const solo = SoloMember.born([1n, 2n, 3n]);
     solo.lead([2n]);
-    expect(() => solo.acknowledge(2n, 3n)).toThrow("never sent");
+    expect(() => solo.acknowledge(2n, 3n)).toThrow("member 2 has them");
   });
 
   test("ignores responses of members that are not in the configuration", () => {

@@ -115,7 +115,7 @@ function handleRejection(raft: Raft, progress: Progress, message: AppendEntriesR
 
 function handleAcceptance(raft: Raft, progress: Progress, index: bigint): void {
   if (index > raft.log.lastIndex) {
-    throw new LostCommitError("this member leads, and a follower acknowledged entries that were never sent");
+    throw new LostCommitError(`this member leads, and member ${progress.id.toString(16)} has them`);
   }
   const isNews = progress.maybeUpdate(index);
   if (!isNews && !(index === progress.match && progress.state === "probe")) return;
@@ -159,7 +159,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
   }
   if (!log.matches(previousIndex, previousTerm)) {
     if (previousIndex === log.committed) {
-      throw new LostCommitError(`this member has committed another entry ${previousIndex} than the leader`);
+      throw new LostCommitError(`this member has them, up to entry ${previousIndex}`);
     }
     // The disk is an old copy. It could never catch up, because a leader does not send acknowledged entries again (B2).
     if (previousIndex <= raft.acknowledgedIndex) {

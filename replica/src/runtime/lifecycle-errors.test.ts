@@ -1,6 +1,7 @@
 import { quotaError } from "@rstore/proto/testing/quota-error";
 import { expect, test } from "vitest";
 import { DivergedError } from "../apply/state-hashes.ts";
+import { LostCommitError } from "../raft/log.ts";
 import { asFatal } from "./lifecycle-errors.ts";
 
 test("a diverged replica ends with its own exit code and says what to do (B14)", () => {
@@ -11,6 +12,13 @@ test("a diverged replica ends with its own exit code and says what to do (B14)",
   expect(fatal.message).toContain("after entry 64 this replica's state has hash a, the leader's b");
   expect(fatal.message).toContain("take a full backup");
   expect(fatal.message).toContain("remove the member and add a new, empty one");
+});
+
+test("a lost commit ends with a code that keeps the disk, and the advice to stop the clients (B2)", () => {
+  expect(asFatal(new LostCommitError("this member has them"))).toMatchObject({
+    exitCode: 80,
+    message: expect.stringContaining("Stop the clients now"),
+  });
 });
 
 test("a replica that may not use a file of its data directory advises chown, and reports no bug", () => {

@@ -36,7 +36,7 @@ export function asFatal(error: unknown): FatalError {
   }
   // Not corruptLog: the operator would delete the disk, which may have the only copy of acknowledged writes.
   if (error instanceof LostCommitError) {
-    const why = `the leader lacks committed entries (${message}), as after disks were restored from snapshots. Keep all data directories. Stop the members that were restored, and go on with a disk that was not: see docs/guide/backup.md#when-the-majority-is-lost-for-good`;
+    const why = `the leader lacks committed entries (${message}), as after disks were restored from snapshots. Stop the clients now: after more writes, the leader can overwrite these entries. Keep all data directories, and see code 80 in docs/reference/exit-codes.md`;
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {
