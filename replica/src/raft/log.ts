@@ -29,6 +29,16 @@ export class LostCommitError extends AssertionError {
   }
 }
 
+/** This member has committed an entry that the leader lacks. */
+export class AheadOfLeaderError extends LostCommitError {
+  readonly index: bigint;
+
+  constructor(index: bigint) {
+    super(`this member has them, up to entry ${index}`);
+    this.index = index;
+  }
+}
+
 /**
  * The log: durable entries, read through {@link LogStorage}, followed by those that are being written.
  *

@@ -1,4 +1,4 @@
-import { LostCommitError, LostEntriesError } from "./log.ts";
+import { AheadOfLeaderError, LostCommitError, LostEntriesError } from "./log.ts";
 import { higher, lower } from "./position.ts";
 import { jointPosition } from "./quorum/joint.ts";
 import type { Raft } from "./raft.ts";
@@ -158,9 +158,7 @@ export function handleAppendEntries(raft: Raft, message: AppendEntries): void {
     return;
   }
   if (!log.matches(previousIndex, previousTerm)) {
-    if (previousIndex === log.committed) {
-      throw new LostCommitError(`this member has them, up to entry ${previousIndex}`);
-    }
+    if (previousIndex === log.committed) throw new AheadOfLeaderError(previousIndex);
     // The disk is an old copy. It could never catch up, because a leader does not send acknowledged entries again (B2).
     if (previousIndex <= raft.acknowledgedIndex) {
       throw new LostEntriesError(`entry ${previousIndex} is not the leader's entry of term ${previousTerm}`);

@@ -4,6 +4,7 @@ import { encodeMemberRecords } from "../apply/member-records.ts";
 import type { FatalError } from "../errors.ts";
 import type { Logger } from "../log.ts";
 import { encodeConfiguration } from "../raft/confchange/codec.ts";
+import { AheadOfLeaderError } from "../raft/log.ts";
 import type { MemberId } from "../raft/types.ts";
 import type { DataDirectory, StartState, StorageUsage } from "../storage/types.ts";
 import type { PeerAddress, PeerTransport } from "../transport/types.ts";
@@ -110,6 +111,7 @@ export class Lifecycle {
   }
 
   #failed(error: unknown): void {
+    if (error instanceof AheadOfLeaderError) this.#directory.markAhead(error.index);
     this.#parts.failed(asFatal(error));
   }
 

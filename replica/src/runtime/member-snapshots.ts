@@ -1,3 +1,4 @@
+import { AheadOfLeaderError } from "../raft/log.ts";
 import type { SnapshotMetadata } from "../raft/types.ts";
 import type { SnapshotOffer } from "../transport/types.ts";
 import type { Member } from "./member.ts";
@@ -41,6 +42,13 @@ export class MemberSnapshots {
   }
 
   offered(offer: SnapshotOffer): void {
+    const { directory, failed } = this.#parts;
+    const { aheadIndex } = directory;
+    // A snapshot does not show that its history differs. A higher commit index shows that a later leader had the entries.
+    if (aheadIndex !== undefined && this.#member.node.status().commit <= aheadIndex) {
+      failed(new AheadOfLeaderError(aheadIndex));
+      return;
+    }
     this.#member.readiness.snapshotOffered();
     this.receiver.offered(offer);
   }

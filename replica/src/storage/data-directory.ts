@@ -2,6 +2,7 @@ import { formatId } from "@rstore/proto/words/ids";
 import { assert } from "../assert.ts";
 import type { FatalError } from "../errors.ts";
 import type { Configuration, Entry, IndexedConfiguration } from "../raft/types.ts";
+import { writeAheadMark } from "./ahead-mark.ts";
 import type { Environment } from "./environment.ts";
 import { raiseDiskFailure } from "./guard-write.ts";
 import { durableRename, unusable } from "./layout.ts";
@@ -40,6 +41,7 @@ export interface DirectoryParts {
   readonly store: StoreBackend;
   readonly superblock: SuperblockWriter;
   readonly baseConfiguration: BaseConfiguration | undefined;
+  readonly aheadIndex: bigint | undefined;
   readonly unlock: () => void;
   /** Opens the directory after a reset. The lock stays held. */
   readonly reopen: (left: "kept" | "blank") => Promise<DataDirectory>;
@@ -86,6 +88,10 @@ export class LocalDirectory implements DataDirectory {
 
   get start(): StartState {
     return this.#start;
+  }
+
+  get aheadIndex(): bigint | undefined {
+    return this.#parts.aheadIndex;
   }
 
   get log(): RaftLog {
@@ -156,6 +162,11 @@ export class LocalDirectory implements DataDirectory {
 
   giveUpStore(why: string): void {
     this.#parts.store.environment.damaged(why);
+  }
+
+  markAhead(index: bigint): void {
+    const { machine, layout } = this.#parts.context;
+    writeAheadMark(machine.files, layout, this.identity, index);
   }
 
   moveLog(): Promise<boolean> {

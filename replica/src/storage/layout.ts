@@ -31,6 +31,8 @@ export interface Layout {
   readonly resetMark: string;
   /** Contains the id of the member that has requested its own removal. */
   readonly leftMark: string;
+  /** Contains cluster, member, and the index of a committed entry that a leader lacked. */
+  readonly aheadMark: string;
   readonly reserve: string;
 }
 
@@ -54,6 +56,7 @@ export function layoutOf(directory: string): Layout {
     incoming: at("incoming"),
     resetMark: at("resetting"),
     leftMark: at("left"),
+    aheadMark: at("ahead"),
     reserve: at("reserve"),
   };
 }

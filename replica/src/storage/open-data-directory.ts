@@ -2,6 +2,7 @@ import { dirname, join, resolve } from "node:path";
 import { formatId } from "@rstore/proto/words/ids";
 import { isRemovedName, REMOVED_PREFIX } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
+import { readAheadMark } from "./ahead-mark.ts";
 import { appliedOf, initialConfiguration, LocalDirectory } from "./data-directory.ts";
 import { releaseReserveIfFull } from "./disk-space.ts";
 import { FatalGate } from "./fatal-gate.ts";
@@ -112,6 +113,7 @@ async function assemble(
   const { layout, machine, options, gate } = context;
   const { files } = machine;
   checkCluster(found, store);
+  const aheadIndex = await readAheadMark(files, layout, found.identity);
   const superblock = await SuperblockWriter.open(files, layout.superblock, found.superblock);
   await files.syncFolder(layout.directory);
   const log = new RaftLog({
@@ -128,6 +130,7 @@ async function assemble(
     log,
     store,
     superblock,
+    aheadIndex,
     unlock,
     baseConfiguration: found.baseConfiguration,
     reopen: async (left) => {

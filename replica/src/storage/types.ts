@@ -201,6 +201,8 @@ export interface DataDirectory {
   readonly incoming: SnapshotSink;
   /** Repairs that were made at start, for the log. `noted` reports later ones. */
   readonly notes: readonly string[];
+  /** The index that an earlier process of this member gave to `markAhead`. */
+  readonly aheadIndex: bigint | undefined;
 
   /** Binds a blank disk to a cluster durably. Idempotent. Throws wrongCluster. */
   stampCluster(clusterId: bigint): Promise<void>;
@@ -217,6 +219,8 @@ export interface DataDirectory {
    * another member, as for a damaged store.
    */
   giveUpStore(why: string): void;
+  /** Records that a leader lacks the entry that this member has committed at `index`. For a process that is about to end. */
+  markAhead(index: bigint): void;
   /**
    * Moves the log from `raft/` to segments in `log/` while it is in use. Afterwards a replica that does not know
    * segments refuses the directory (unknownFormat). Returns false if the log was moved before, or if the directory is
