@@ -109,6 +109,42 @@ describe("while callers that don't read hold all memory for large revisions", ()
   });
 });
 
+describe("while callers have taken a large revision and can't send it", () => {
+  let stalled: WatchStream[];
+  /** The number of events in the first output of each of those callers. */
+  let sizes: number[];
+
+  async function takeFirstEvents(stream: WatchStream): Promise<void> {
+    let output = await stream.next();
+    while (output !== undefined && output.type !== "events") output = await stream.next();
+    if (output !== undefined) sizes.push(output.events.length);
+  }
+
+  beforeEach(async () => {
+    sizes = [];
+    stalled = Array.from({ length: 20 }, () => open([deletes]));
+    for (const stream of stalled) void takeFirstEvents(stream);
+    deleteKeys();
+    await harness.turn();
+  });
+
+  test("only a limited number of them hold all of it", async () => {
+    await harness.clock.idle(limits.watchLargeStallMaxMs);
+    expect(sizes).toHaveLength(stalled.length);
+    expect(sizes.filter((size) => size === keys)).toHaveLength(5);
+  });
+
+  test.each<[string, (stream: WatchStream) => unknown]>([
+    ["has sent it", (stream) => stream.next()],
+    ["closes its stream", (stream) => stream.close()],
+  ])("another stream gets it when one of them %s", async (_, act) => {
+    const before = sizes.length;
+    act(stalled[0]!);
+    await harness.turn();
+    expect(sizes.slice(before)).toEqual([keys]);
+  });
+});
+
 test("another stream may exceed its share when the earlier ones have taken their revisions", async () => {
   openIdle(100);
   watchDeletes();

@@ -194,7 +194,10 @@ export const limits = {
    */
   watchRevisionMaxBytes: 16 * 1024 * 1024,
   watchRevisionsMaxBytes: 256 * 1024 * 1024,
-  /** This many streams at once may exceed their share of `watchRevisionsMaxBytes`. The others wait for their turn. */
+  /**
+   * This many streams at once may exceed their share of `watchRevisionsMaxBytes`. The others wait for their turn. A
+   * message that is being sent counts as its fraction of `watchRevisionMaxBytes`.
+   */
   watchLargeStreamsMax: 4,
   /** If none of those streams finishes its revision in this time, the others get theirs in parts. */
   watchLargeStallMaxMs: 10_000,

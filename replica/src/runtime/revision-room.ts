@@ -26,6 +26,8 @@ export class RevisionRoom {
   readonly #parts: RevisionRoomParts;
   /** The calls that may exceed their share. */
   readonly #holders = new Map<WatchCall, Claim>();
+  /** The size of each output above a share that a caller has taken, until it is sent. */
+  readonly #unsent = new Map<WatchCall, number>();
   /** In the order of their claims. */
   readonly #waiting = new Map<WatchCall, Claim>();
   /** No holder has finished for a long time. Calls then get parts instead of waiting. */
@@ -52,17 +54,29 @@ export class RevisionRoom {
     return false;
   }
 
-  /** Called when outputs of this call were taken or discarded. */
-  shrank(call: WatchCall): void {
+  /** Called when outputs of this call were discarded or taken. A taken output needs its memory until `sent`. */
+  shrank(call: WatchCall, takenBytes = 0): void {
     const claim = this.#holders.get(call);
-    if (claim !== undefined && isOver(claim) && call.bytes <= this.#shareBytes) this.forget(call);
+    if (claim === undefined) return;
+    if (takenBytes > this.#shareBytes) this.#unsent.set(call, takenBytes);
+    if (isOver(claim) && call.bytes <= this.#shareBytes) this.#release(this.#holders, call);
+  }
+
+  /** The caller has sent the output that it took last. */
+  sent(call: WatchCall): void {
+    this.#release(this.#unsent, call);
   }
 
   forget(call: WatchCall): void {
     this.#waiting.delete(call);
-    const wasHolder = this.#holders.delete(call);
-    if (wasHolder || this.#waiting.size === 0) this.#clearTimer();
-    if (!wasHolder) return;
+    if (this.#waiting.size === 0) this.#clearTimer();
+    this.#release(this.#holders, call);
+    this.#release(this.#unsent, call);
+  }
+
+  #release(users: Map<WatchCall, unknown>, call: WatchCall): void {
+    if (!users.delete(call)) return;
+    this.#clearTimer();
     this.#isStalled = false;
     this.#serve();
   }
@@ -74,7 +88,10 @@ export class RevisionRoom {
   }
 
   get #hasPlace(): boolean {
-    return this.#holders.size < this.#parts.limits.watchLargeStreamsMax;
+    const { watchLargeStreamsMax, watchRevisionMaxBytes } = this.#parts.limits;
+    let unsentBytes = 0;
+    for (const bytes of this.#unsent.values()) unsentBytes += bytes;
+    return this.#holders.size + unsentBytes / watchRevisionMaxBytes < watchLargeStreamsMax;
   }
 
   #serve(): void {

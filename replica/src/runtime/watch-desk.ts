@@ -1,4 +1,5 @@
 import type { WatchReading } from "../metrics/reading.ts";
+import { eventBytes } from "../watch/output-queue.ts";
 import { spanOfRange } from "../watch/range-index.ts";
 import { WatchCall, type WatchCallOptions, type WatchNote, type WatchOutput } from "../watch/watch-call.ts";
 import { Watches } from "../watch/watches.ts";
@@ -142,12 +143,16 @@ export class WatchDesk {
   take({ call }: OpenStream): WatchOutput | WatchNote | undefined {
     const output = this.#watches.take(call);
     if (output === undefined) return undefined;
-    this.#revisionRoom.shrank(call);
+    this.#revisionRoom.shrank(call, eventBytes(output));
     const { metrics } = this.#parts;
     if (output.type === "events") metrics.watchEvents.increment(output.events.length);
     if (output.type === "compacted") metrics.watchesCompacted.increment();
     this.#continue();
     return output;
+  }
+
+  sent({ call }: OpenStream): void {
+    this.#revisionRoom.sent(call);
   }
 
   closed(stream: OpenStream): void {
@@ -304,6 +309,7 @@ class OpenStream implements WatchStream<unknown> {
 
   async next(): Promise<WatchOutput | WatchNote | undefined> {
     this.#endMessage();
+    this.#desk.sent(this);
     this.isInRevision = this.#isAfterPart;
     for (;;) {
       if (this.#error !== undefined) throw this.#error;
