@@ -1,12 +1,14 @@
 import { create } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
-import { WatchRequestSchema } from "@rstore/proto/etcd/rpc";
+import { WatchRequestSchema, type WatchResponse } from "@rstore/proto/etcd/rpc";
+import { isCollected } from "@rstore/proto/testing/is-collected";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { unknownKey } from "../guard/tokens.ts";
 import { CallerCredentials } from "../rpc/caller-credentials.ts";
 import { loginEnded, loginTooNew, permissionDenied, userUnknown } from "../runtime/access-errors.ts";
-import type { ReplicaError } from "../runtime/replica-api.ts";
+import type { ReplicaError, WatchRequest } from "../runtime/replica-api.ts";
+import { DeskHarness } from "../runtime/watch-desk-harness.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { followChanges } from "./follow-changes.ts";
@@ -189,4 +191,27 @@ it.each<[string, (parts: EtcdParts, context: never) => AsyncGenerator<unknown>]>
   const responses = open({ api: { watch } } as unknown as EtcdParts, context as never);
   await expect(responses.next()).rejects.toThrow("disconnected");
   expect(stream.close).toHaveBeenCalled();
+});
+
+it("keeps no event that it has sent while it waits for the next one", async () => {
+  vi.useRealTimers();
+  const harness = new DeskHarness();
+  const state = { clusterId: 1n, memberId: 1n, revision: 1, term: 1n };
+  const api = {
+    watch: async (request: WatchRequest) => harness.desk.open(request),
+    answerState: () => state,
+  };
+  const request = create(WatchRequestSchema, {
+    requestUnion: { case: "createRequest", value: { key: Buffer.from("k") } },
+  });
+  const context = { needsLeader: false, signal: new AbortController().signal, callOptions: () => ({}) };
+  const responses = answerWatches({ api } as never, createAsyncIterable([request]), context as never);
+  await responses.next();
+  await harness.put("k");
+  // The loops of the transports also keep their last response.
+  const response: WatchResponse = (await responses.next()).value;
+  const key = new WeakRef(response.events[0]!.kv!.key);
+  void responses.next();
+  expect(await isCollected(key)).toBe(true);
+  expect(response.watchId).toBe(0n);
 });

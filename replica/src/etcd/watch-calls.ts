@@ -55,7 +55,8 @@ const EARLIER_EVENTS_AFTER_MS = 50;
 
 /**
  * A stream of etcd's Watch service. The caller can create and cancel watches and request progress at any time.
- * Responses have the order of the requests, because they are inserted into the event stream.
+ * Responses have the order of the requests, because they are inserted into the event stream. A response loses its events
+ * when the next one is requested, so it must be encoded before.
  */
 export async function* answerWatches(
   parts: EtcdParts,
@@ -319,22 +320,22 @@ class WatchSession {
     { id, takesFragments }: OpenWatch,
     { revision, events, partial }: Extract<WatchOutput, { type: "events" }>,
   ) {
-    let from = 0;
-    let bytes = 0;
-    for (let at = 0; takesFragments && at < events.length; at++) {
-      if (at > from && bytes + events[at]!.bytes > FRAGMENT_MAX_BYTES) {
-        const part = events.slice(from, at).map(messageFromEvent);
-        yield this.#response(id, { events: part, fragment: true }, revision);
-        from = at;
-        bytes = 0;
-      }
-      bytes += events[at]!.bytes;
+    while (takesFragments) {
+      const count = countInFragment(events);
+      if (count === events.length) break;
+      yield* this.#withEvents(id, takeMessages(events, count), true, revision);
     }
-    const rest = (from === 0 ? events : events.slice(from)).map(messageFromEvent);
     // A caller that does not join fragments may resume after the header of any response, as the npm package etcd3 does.
     // It must then get the rest of this revision.
     const isIncomplete = partial && !takesFragments && !this.#isGo;
-    yield this.#response(id, { events: rest, fragment: partial }, isIncomplete ? revision - 1 : revision);
+    const rest = takeMessages(events, events.length);
+    yield* this.#withEvents(id, rest, partial, isIncomplete ? revision - 1 : revision);
+  }
+
+  /** The loops that pass on a response keep it until the next one, so an idle stream would keep its last events. */
+  *#withEvents(id: bigint, events: Event[], fragment: boolean, revision: number): Generator<WatchResponse> {
+    yield this.#response(id, { events, fragment }, revision);
+    events.length = 0;
   }
 
   /** All changes up to `revision` have been sent. By default, it is the revision of the store. */
@@ -356,6 +357,21 @@ class WatchSession {
       ...fields,
     };
   }
+}
+
+/** The number of events from the beginning that fit into a fragment. The first one always does. */
+function countInFragment(events: readonly WatchEvent[]): number {
+  let bytes = 0;
+  for (const [at, event] of events.entries()) {
+    bytes += event.bytes;
+    if (at > 0 && bytes > FRAGMENT_MAX_BYTES) return at;
+  }
+  return events.length;
+}
+
+/** Removes the first events from their output, which an idle stream keeps in memory. */
+function takeMessages(events: WatchEvent[], count: number): Event[] {
+  return events.splice(0, count).map(messageFromEvent);
 }
 
 function messageFromEvent({ keyValue, previous }: WatchEvent): Event {

@@ -9,7 +9,8 @@ export type WatchOutput =
       readonly id: number;
       /** The revision of the last event. */
       readonly revision: number;
-      readonly events: readonly WatchEvent[];
+      /** The array belongs to the caller that takes the output. */
+      readonly events: WatchEvent[];
       /** More events of this revision follow. */
       readonly partial: boolean;
       readonly bytes: number;
