@@ -97,6 +97,10 @@ describe("while callers that don't read hold all memory for large revisions", ()
     expect(sizesOf(outputs)).toEqual([keys]);
   });
 
+  test("a watch that waits for the memory counts as waiting", () => {
+    expect(harness.desk.reading().waiting).toBe(1);
+  });
+
   test("a waiting watch that is cancelled takes no memory from later ones", async () => {
     const waiting = open([{ ...deletes, start: keys + 2 }]);
     await harness.turn();

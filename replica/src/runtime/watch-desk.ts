@@ -61,7 +61,7 @@ export class WatchDesk {
 
   reading(): WatchReading {
     let waiting = 0;
-    for (const { call } of this.#streams) waiting += call.parked.size;
+    for (const { call } of this.#streams) waiting += call.parked.size + call.claiming.size;
     return { open: this.#watches.size, max: this.#parts.config.watchesMax, waiting };
   }
 

@@ -16,7 +16,7 @@ export const watchesScraped: readonly ScrapedDefinition<ReplicaReading>[] = [
   },
   {
     name: "rstore_watch_waiting",
-    help: "Watches that are paused until their caller reads earlier events.",
+    help: "Watches that are paused until their caller reads earlier events, or until there is memory for a large revision.",
     type: "gauge",
     read: ({ member }) => member?.watches.waiting ?? 0,
   },
