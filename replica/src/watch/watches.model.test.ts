@@ -15,6 +15,9 @@ const CALL_MAX_BYTES = 900;
 const REVISION_MAX_BYTES = 900;
 const EVENT_MAX_BYTES = 215;
 
+/** What happens to a watch that needs more memory for a revision than its call has. */
+type ClaimAnswer = "wait" | "grant" | "split";
+
 const keys = ["a", "a\0", "b", "bb", "c"] as const;
 const key = fc.constantFrom(...keys);
 const range = fc.record({
@@ -77,6 +80,14 @@ const step = fc.oneof(
     weight: 4,
     arbitrary: fc.record({ do: fc.constant("share" as const), share: fc.constantFrom(0.1, 0.3, 1) }),
   },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      do: fc.constant("answer claims" as const),
+      call: fc.nat(5),
+      answer: fc.constantFrom<ClaimAnswer>("wait", "grant", "split"),
+    }),
+  },
 );
 
 type Target = typeof target extends fc.Arbitrary<infer T> ? T : never;
@@ -125,21 +136,27 @@ class Caller {
   #partOf: number | undefined;
   /** A caller that has found no output asks again only after it was woken. */
   isAsleep = false;
-  /** The lowest limit for a revision that the call has been given. */
+  /** The lowest limit for a revision that the call has had after a claim. */
   #leastRevisionBytes = REVISION_MAX_BYTES;
+  claimAnswer: ClaimAnswer = "wait";
+  /** Whether the call has the whole limit for a revision, whatever its share is. */
+  isGranted = false;
 
   /** `share` returns the fraction of its limits that the call has at present. */
   constructor(isInteractive: boolean, share: () => number) {
     this.isInteractive = isInteractive;
-    const revisionMaxBytes = (): number => {
-      const bytes = Math.max(MESSAGE_MAX_BYTES, share() * REVISION_MAX_BYTES);
-      this.#leastRevisionBytes = Math.min(this.#leastRevisionBytes, bytes);
-      return bytes;
+    const revisionMaxBytes = (): number =>
+      this.isGranted ? REVISION_MAX_BYTES : Math.max(MESSAGE_MAX_BYTES, share() * REVISION_MAX_BYTES);
+    const claimMemory = (): boolean => {
+      if (this.claimAnswer === "wait") return false;
+      this.isGranted = this.claimAnswer === "grant";
+      this.#leastRevisionBytes = Math.min(this.#leastRevisionBytes, revisionMaxBytes());
+      return true;
     };
     this.call = new WatchCall({
       maxBytes: () => share() * CALL_MAX_BYTES,
       messageMaxBytes: MESSAGE_MAX_BYTES,
-      ...(isInteractive && { revisionMaxBytes }),
+      ...(isInteractive && { revisionMaxBytes, claimMemory }),
       wake: () => {
         this.isAsleep = false;
       },
@@ -305,9 +322,18 @@ class World {
         expect(this.watches.cancel(caller.call, step.id)).toBe(caller.isKnown(step.id));
         caller.cancelled(step.id);
         break;
+      case "answer claims":
+        this.#answerClaims(caller, step.answer);
+        break;
       case "progress":
         this.#report(caller);
     }
+  }
+
+  #answerClaims(caller: Caller, answer: ClaimAnswer): void {
+    caller.claimAnswer = answer;
+    caller.isGranted = false;
+    this.watches.retryClaims(caller.call);
   }
 
   #report({ call, isInteractive }: Caller): void {
@@ -399,6 +425,7 @@ class World {
 
   /** Lets the readers catch up with all changes. */
   finish(): void {
+    for (const caller of this.callers) this.#answerClaims(caller, "grant");
     for (let round = 0; round < 10_000; round++) {
       this.watches.step(this.store, { maxRecords: 3, maxBytes: 10_000 });
       const isMore = this.callers.map((caller) => this.take(caller, 3)).includes(true);
