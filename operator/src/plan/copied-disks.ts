@@ -49,7 +49,7 @@ export function explainOutdatedLeader(view: View): readonly Finding[] {
   const leader = describeSlot(view.slotOf(view.configuration?.leader ?? ""));
   const problem = `the leader in ${leader} runs on an old copy of its disk, and does not know the newer members in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
   const text =
-    "Nothing is changed until you delete either the claim of the old copy or those of the newer members";
+    "Nothing is changed until you delete either claim and pod of the old copy or those of the newer members";
   return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
 }
 
@@ -62,7 +62,7 @@ function explainRefusedLeader(view: View): readonly Finding[] {
   if (newer.length === 0) return [];
   const old = slotsOf(view, orderedSlots(view).filter(isOldCopy));
   const problem = `the leader runs on an old copy of its disk, and the only copy of newer writes may be in ${slotsOf(view, newer)}. Clients can miss what they have written. `;
-  const text = `Nothing is changed until you delete either the claims of the old copies, in ${old}, or those of the newer members`;
+  const text = `Nothing is changed until you delete either the claims and pods of the old copies, in ${old}, or those of the newer members`;
   return [trouble("LeaderOutdated", problem + adviceFor(view, "choose-old-or-new", text))];
 }
 

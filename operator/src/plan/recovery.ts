@@ -164,11 +164,7 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
   const advice = [
     ...warnOfDeletedData(view, going),
     ...explainLostStores(view, fetching, disks.length + awaited.length > fetching.length),
-    ...(others.length === 0
-      ? []
-      : [
-          `The replicas in ${describeSlots(view, indicesOf(others))} have to answer first. If their disks are lost as well, delete their claims and pods`,
-        ]),
+    ...explainSilence(view, others),
     ...(mute.length === 0
       ? []
       : [
@@ -188,6 +184,17 @@ function startUnreadDisks(view: View, what: string): Outcome | undefined {
   const steps = startSlots(view, Math.max(...unread) + 1, "the disk in this slot may belong to a member");
   const message = `${what}. The data may still be in ${describeSlots(view, unread)}, which the operator checks now`;
   return { steps, findings: [majorityLost(message)] };
+}
+
+function explainSilence(view: View, slots: readonly Slot[]): readonly string[] {
+  if (slots.length === 0) return [];
+  const crashLoop =
+    "A replica in a crash loop may have the only intact disk: read its log, and delete only its pod to start it at once";
+  return [
+    `The replicas in ${describeSlots(view, indicesOf(slots))} have to answer first`,
+    ...(slots.some(({ replica }) => replica?.waiting === "CrashLoop") ? [crashLoop] : []),
+    "If their disks are lost as well, delete their claims and pods",
+  ];
 }
 
 /** A log without its store can't be recovered. The replica can still fetch the store from another disk that is left. */

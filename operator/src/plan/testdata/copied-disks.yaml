@@ -58,7 +58,7 @@ given:
   slots: [ { says: member a }, { says: leaderless b, configured: 7 }, { says: leaderless c, configured: 7 } ]
 steps: []
 conditions:
-  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slots 1, 2. Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slots 1, 2. Clients can miss what they have written. Nothing is changed until you delete either claim and pod of the old copy or those of the newer members"
 ---
 title: "a member that has missed its removal is reset"
 given:
@@ -167,7 +167,7 @@ given:
   configuration: { voters: a, index: 1 }
 steps: []
 conditions:
-  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (Starting). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (Starting). Clients can miss what they have written. Nothing is changed until you delete either claim and pod of the old copy or those of the newer members"
 ---
 title: "a silent voter that a person has removed does not make the leader seem outdated"
 given:
@@ -237,7 +237,7 @@ given:
 steps:
   - "startSlot 1 # the disk in this slot may have writes that the others lack"
 conditions:
-  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1. Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1. Clients can miss what they have written. Nothing is changed until you delete either claim and pod of the old copy or those of the newer members"
 ---
 title: "newer members get a corrected template, and leave a lost node, while the old copy leads"
 given:
@@ -251,7 +251,7 @@ steps:
   - "restartSlot 1 pod-1 delete # the process has an old template and serves nothing"
   - "restartSlot 2 pod-2 force # the node of the process is out-of-service"
 conditions:
-  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (ImagePull). Clients can miss what they have written. Nothing is changed until you delete either the claim of the old copy or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader in slot 0 runs on an old copy of its disk, and does not know the newer members in slot 1 (ImagePull). Clients can miss what they have written. Nothing is changed until you delete either claim and pod of the old copy or those of the newer members"
 ---
 title: "two restored volumes elect a leader: the member that refuses them is not blamed (B2)"
 given:
@@ -260,7 +260,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims of the old copies, in slots 0, 1, or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims and pods of the old copies, in slots 0, 1, or those of the newer members"
 ---
 title: "the member that refuses the leader keeps its lost claim past the deadline"
 given:
@@ -269,7 +269,7 @@ given:
 steps: []
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims of the old copies, in slot 0, or those of the newer members"
+  Degraded: "True LeaderOutdated: the leader runs on an old copy of its disk, and the only copy of newer writes may be in slot 2. Clients can miss what they have written. Nothing is changed until you delete either the claims and pods of the old copies, in slot 0, or those of the newer members"
 ---
 title: "restored volumes go on when the member that refused them has a new disk"
 given:

@@ -165,7 +165,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1 (CrashLoop), slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The replicas in slot 1 (CrashLoop) have to answer first. If their disks are lost as well, delete their claims and pods"
+  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The replicas in slot 1 (CrashLoop) have to answer first. A replica in a crash loop may have the only intact disk: read its log, and delete only its pod to start it at once. If their disks are lost as well, delete their claims and pods"
 ---
 title: "a replica that can't say where its log ends gets the present version"
 given:
