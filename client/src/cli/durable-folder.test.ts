@@ -1,8 +1,8 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import fs, { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { FolderTarget } from "./backup/targets/folder-target.ts";
 import { openExport } from "./copy/export-file.ts";
@@ -17,11 +17,21 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }));
 
 function replaceFolderFlush(flush: (folder: string) => void): void {
+  const paths = new Map<number, string>();
   vi.mocked(open).mockImplementation(async (path, ...rest) => {
     const handle = await actual.open(path, ...rest);
-    if ((await handle.stat()).isDirectory()) handle.sync = async () => flush(String(path));
+    paths.set(handle.fd, String(path));
     return handle;
   });
+  const spy = vi.spyOn(fs, "fsync").mockImplementation((descriptor, done) => {
+    try {
+      if (fs.fstatSync(descriptor).isDirectory()) flush(paths.get(descriptor)!);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done(null);
+  });
+  onTestFinished(() => spy.mockRestore());
 }
 
 function failFolderFlush(code: string): void {
@@ -56,6 +66,15 @@ describe.each([
     });
     await write();
     expect(durable).toEqual(new Set(readdirSync(root, { recursive: true, encoding: "utf8" })));
+  });
+
+  test("is written where a FileHandle can't flush, as with Plug'n'Play of Yarn", async () => {
+    vi.mocked(open).mockImplementation(async (path, ...rest) => {
+      const handle = await actual.open(path, ...rest);
+      handle.sync = handle.datasync = () => Promise.reject(new Error("Method not implemented."));
+      return handle;
+    });
+    await expect(write()).resolves.toBeUndefined();
   });
 
   test("fails if the disk fails in the flush of a folder", async () => {

@@ -1,6 +1,7 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { makeFolder } from "@rstore/proto/program/make-folder";
+import { flushFile } from "./flush-file.ts";
 
 /** EACCES: the user may write to the folder, but not read it. EPERM: Windows. The others come from shares and FUSE. */
 const refusalCodes = new Set(["EACCES", "EPERM", "EBADF", "ENOTSUP", "ENOSYS"]);
@@ -12,7 +13,7 @@ const refusalCodes = new Set(["EACCES", "EPERM", "EBADF", "ENOTSUP", "ENOSYS"]);
 export async function flushFolder(path: string): Promise<void> {
   const folder = await open(path);
   try {
-    await folder.sync();
+    await flushFile(folder);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EINVAL") throw error;
   } finally {

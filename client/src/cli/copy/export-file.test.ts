@@ -8,7 +8,9 @@ test.each(["keys.jsonl", "keys.jsonl.gz"])("an export fails if the flush of %s f
   const folder = fs.mkdtempSync(join(tmpdir(), "rstore-export-"));
   onTestFinished(() => fs.rmSync(folder, { recursive: true }));
   using flush = vi.spyOn(fs, "fsync");
-  flush.mockImplementation((_descriptor, done) => done(new Error("EIO")));
+  flush.mockImplementation((descriptor, done) =>
+    done(fs.fstatSync(descriptor).isFile() ? new Error("EIO") : null),
+  );
   const sink = await openExport(join(folder, name), undefined);
   await sink.write("line\n");
   await expect(sink.end()).rejects.toThrow("EIO");

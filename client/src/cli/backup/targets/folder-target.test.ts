@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, utimesSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -43,19 +43,16 @@ it("only the owner may read a backup, also while it is written", async () => {
 });
 
 /** Lets the flush of every file, or of every folder, fail with this code. */
-async function failFlush(kind: "file" | "folder", code: string): Promise<void> {
-  const handle = await open(tmpdir());
-  await handle.close();
-  const spy = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, "sync");
-  spy.mockImplementation(async function (this: FileHandle) {
-    if ((await this.stat()).isDirectory() === (kind === "folder"))
-      throw Object.assign(new Error(code), { code });
+function failFlush(kind: "file" | "folder", code: string): void {
+  const spy = vi.spyOn(fs, "fsync").mockImplementation((descriptor, done) => {
+    const fails = fs.fstatSync(descriptor).isDirectory() === (kind === "folder");
+    done(fails ? Object.assign(new Error(code), { code }) : null);
   });
   onTestFinished(() => spy.mockRestore());
 }
 
 it("a share that has no flush for folders takes backups", async () => {
-  await failFlush("folder", "EINVAL");
+  failFlush("folder", "EINVAL");
   const target = targetForTest();
   const sink = await target.create(entry);
   await sink.write(Buffer.from("whole"));
@@ -64,13 +61,13 @@ it("a share that has no flush for folders takes backups", async () => {
 });
 
 it("a backup fails if the flush of its folder fails", async () => {
-  await failFlush("folder", "EIO");
+  failFlush("folder", "EIO");
   const sink = await targetForTest().create(entry);
   await expect(sink.commit()).rejects.toThrow("can't be written: EIO");
 });
 
 it("a backup is not listed if the flush of its file fails", async () => {
-  await failFlush("file", "EIO");
+  failFlush("file", "EIO");
   const target = targetForTest();
   const sink = await target.create(entry);
   await expect(sink.commit()).rejects.toThrow("can't be written: EIO");

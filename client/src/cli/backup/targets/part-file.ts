@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { flushFolder } from "../../durable-folder.ts";
+import { flushFile } from "../../flush-file.ts";
 import { BackupError } from "../backup-error.ts";
 import type { BackupSink } from "./target.types.ts";
 
@@ -43,7 +44,7 @@ export class PartFile implements BackupSink {
 
   async commit(): Promise<void> {
     try {
-      await this.#file.sync();
+      await flushFile(this.#file);
       await this.#file.close();
       await rename(this.#part, this.name);
       await flushFolder(dirname(this.name));
