@@ -8,7 +8,7 @@ import {
   endpointUrls,
   tracingField,
 } from "./client-options.ts";
-import { type Endpoint, Endpoints } from "./endpoints.ts";
+import { type Endpoint, Endpoints, onlyGiven } from "./endpoints.ts";
 import { RstoreError, withCallerStack } from "./errors.ts";
 import { followSuccessor } from "./follow-successor.ts";
 import { Lane } from "./lane.ts";
@@ -79,6 +79,7 @@ export class Calls {
       connect,
       (silent) => void followSuccessor(this.endpoints, silent).catch(() => {}),
     );
+    this.endpoints.learnsLeader = !(onlyGiven in options);
     this.#slowRequests = new SlowRequests(
       this.endpoints,
       async () => this.limits.discover && discover(),

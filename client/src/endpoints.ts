@@ -15,6 +15,9 @@ const failuresForRestMax = 1 + Math.ceil(Math.log2(restMaxMs / restFirstMs));
 /** Much longer than a stream needs to notice that its member hangs. */
 const streamRestMs = 60_000;
 
+/** An option of the command line's client: it does not learn the leader, so only the given endpoints get calls. */
+export const onlyGiven: unique symbol = Symbol("onlyGiven");
+
 export interface Endpoint {
   readonly url: string;
   readonly connection: ReplicaConnection;
@@ -62,6 +65,7 @@ export class Endpoints {
   #next = 0;
   /** How often an endpoint that had answered has failed. */
   losses = 0;
+  learnsLeader = true;
   /** Receives the headers of calls and scans before their callers get the response. It must not throw. */
   onHeader: ((header: ResponseHeader | undefined) => void) | undefined;
 
@@ -264,7 +268,7 @@ export class Endpoints {
 
   #lead(leaderUrl: string, at: Pick<KnownLeader, "clusterId" | "term">): void {
     const url = this.#memberUrl(leaderUrl);
-    if (url === "") return;
+    if (url === "" || !(this.learnsLeader || this.#known.has(url))) return;
     const known = this.#known.get(url) ?? this.#makeRoom().#add(url, false);
     known.clusterId = at.clusterId;
     this.#leader = { url, advertised: leaderUrl, ...at };

@@ -184,6 +184,8 @@ export class CommandContext {
       isLong = false,
       /** Also uses members that the endpoints name. */
       discover = false,
+      /** Does not even use the leader that a response names. */
+      isOnlyGiven = false,
       withoutUser = false,
       /** Resolves when the work first calls the store. It may wait for its input before that. */
       firstCall = Promise.resolve(),
@@ -194,7 +196,8 @@ export class CommandContext {
     const identity = { ...anonymous, ...(auth !== undefined && !withoutUser && { auth }) };
     const { Client } = await import("../client.ts");
     const options = { endpoints, timeoutMs, discover: discover || isLong, exactlyOnce: isLong };
-    const client = new Client({ ...options, ...identity });
+    const { onlyGiven } = await import("../endpoints.ts");
+    const client = new Client({ ...options, ...identity, ...(isOnlyGiven && { [onlyGiven]: true }) });
     const reportSilence = (): void => {
       // Every response of a working cluster contains the leader.
       if (this.io.stderr.isTTY !== true || client.leaderUrl !== undefined) return;

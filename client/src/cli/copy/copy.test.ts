@@ -587,3 +587,13 @@ test("a serializable export of a member without a leader says that it may be old
   from.header = () => ({ ...header, leaderId: 0n });
   expect((await rstore(from, ["export", "--serializable"])).stderr).toContain("has no leader");
 });
+
+test("a serializable export has the keys of the given member, also if its leader has another history", async () => {
+  await clientOf([from]).put("newer", "1");
+  await clientOf([to]).put("other", "1");
+  from.leaderClientUrl = to.url;
+  const { code, stdout } = await rstore(from, ["export", "--serializable"]);
+  expect(code).toBe(0);
+  expect(stdout).toContain('"newer"');
+  expect(stdout).not.toContain('"other"');
+});

@@ -47,7 +47,8 @@ export async function exportKeys(context: CommandContext, options: ExportOptions
     context.progress(`${options.file} has no export to continue: starting a new one, of ${keys}`);
   }
   const run = (client: Client) => exportWith(client, context, options, before);
-  await context.withClient(run, { isLong: !options.serializable });
+  // After a restore of disks, the leader can have other keys at the same revision.
+  await context.withClient(run, { isLong: !options.serializable, isOnlyGiven: options.serializable });
 }
 
 async function exportWith(
