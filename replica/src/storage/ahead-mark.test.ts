@@ -1,10 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { readAheadMark, writeAheadMark } from "./ahead-mark.ts";
 import { layoutOf } from "./layout.ts";
 import { systemMachine } from "./system/system-machine.ts";
+import { useTestFolder } from "./testing/use-test-folder.ts";
+
+const { at, open, seeded } = useTestFolder();
 
 it("the mark holds only for the member and the cluster that it was written for", async () => {
   const layout = layoutOf(mkdtempSync(join(tmpdir(), "rstore-ahead-")));
@@ -16,4 +19,14 @@ it("the mark holds only for the member and the cluster that it was written for",
   expect(await readAheadMark(files, layout, owner)).toBe(17n);
   expect(await readAheadMark(files, layout, { ...owner, memberId: 3n })).toBeUndefined();
   expect(await readAheadMark(files, layout, { ...owner, clusterId: 3n })).toBeUndefined();
+});
+
+it("a crash loop does not write the same mark again, because an interrupted write would empty it", async () => {
+  await seeded(10, 5);
+  const first = await open();
+  first.markAhead(5n);
+  await first.close();
+  utimesSync(at("ahead"), 0, 0);
+  (await open()).markAhead(5n);
+  expect(statSync(at("ahead")).mtimeMs).toBe(0);
 });

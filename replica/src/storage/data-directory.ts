@@ -165,6 +165,8 @@ export class LocalDirectory implements DataDirectory {
   }
 
   markAhead(index: bigint): void {
+    // A write empties the file first.
+    if (index === this.aheadIndex) return;
     const { machine, layout } = this.#parts.context;
     writeAheadMark(machine.files, layout, this.identity, index);
   }
