@@ -1,4 +1,4 @@
-import { cpSync, renameSync } from "node:fs";
+import { cpSync, renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -31,7 +31,7 @@ async function termOf(replica: ReplicaProcess): Promise<bigint> {
 }
 
 function hasInstalled(replica: ReplicaProcess): boolean {
-  return replica.log().includes("snapshot.installed");
+  return /snapshot\.installed|store\.recovered/.test(replica.log());
 }
 
 async function expectRefusal(replica: ReplicaProcess): Promise<void> {
@@ -52,6 +52,8 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   const restored = cluster.replicas.filter((replica) => replica !== intact);
   const stopAll = () => Promise.all(cluster.running.map((replica) => replica.stop()));
   const start = (replicas: readonly ReplicaProcess[]) => Promise.all(replicas.map((one) => one.start()));
+  // Otherwise a lost store is built again from the log.
+  await compactBeyond(cluster, 10n);
   await cluster.expectConverged();
   for (const replica of restored) {
     replica.pause();
@@ -80,6 +82,13 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await expectRefusal(intact);
   await compactBeyond(cluster, (await (await cluster.leader()).status()).lastIndex);
   await expectRefusal(intact);
+
+  // Without its store, the newer writes can still be salvaged from its log.
+  const store = `${intact.dataDir}/store`;
+  renameSync(store, `${intact.dataDir}.store`);
+  await expectRefusal(intact);
+  rmSync(store, { recursive: true, force: true });
+  renameSync(`${intact.dataDir}.store`, store);
 
   // With the original disks, it takes snapshots again.
   await stopAll();

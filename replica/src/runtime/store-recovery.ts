@@ -1,6 +1,7 @@
 import { problemPhrases } from "@rstore/proto/words/problems";
 import { decodeMemberRecords } from "../apply/member-records.ts";
 import type { Logger } from "../log.ts";
+import { AheadOfLeaderError } from "../raft/log.ts";
 import type { IndexedConfiguration, SnapshotMetadata } from "../raft/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
 import type { PeerAddress, PeerTransport, SnapshotOffer } from "../transport/types.ts";
@@ -96,7 +97,15 @@ export class StoreRecovery {
   }
 
   offered(offer: SnapshotOffer): void {
-    if (!this.#stopped && offer.snapshot.index >= this.#parts.minIndex) this.#receiver.offered(offer);
+    const { directory, minIndex, failed } = this.#parts;
+    if (this.#stopped || offer.snapshot.index < minIndex) return;
+    const { aheadIndex, log } = directory;
+    // The log may have the only copy of these entries.
+    if (aheadIndex !== undefined && log.durablePosition().commit <= aheadIndex) {
+      failed(new AheadOfLeaderError(aheadIndex));
+      return;
+    }
+    this.#receiver.offered(offer);
   }
 
   #install(snapshot: SnapshotMetadata): void {
