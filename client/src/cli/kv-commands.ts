@@ -230,7 +230,7 @@ function addRange(program: Command, io: CliIo): void {
           await context.print({ count, revision }, () => count.toString());
           return;
         }
-        await context.withClient(async (client) => {
+        const print = async (client: Client): Promise<void> => {
           const sink = new TextSink(io.stdout);
           let head = true;
           let isBeyond = false;
@@ -246,7 +246,8 @@ function addRange(program: Command, io: CliIo): void {
               `rstore: these are all keys from ${first} on; --prefix lists those that begin with it`,
             );
           }
-        });
+        };
+        await context.withClient(print, { isOnlyGiven: flags.serializable === true });
       },
     );
 }

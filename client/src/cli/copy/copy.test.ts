@@ -597,3 +597,15 @@ test("a serializable export has the keys of the given member, also if its leader
   expect(stdout).toContain('"newer"');
   expect(stdout).not.toContain('"other"');
 });
+
+test("a serializable range reads its later pages from the given member, too", async () => {
+  for (const key of ["a", "b", "c"]) {
+    await clientOf([from]).put(key, "newer");
+    await clientOf([to]).put(key, "other");
+  }
+  from.leaderClientUrl = to.url;
+  const range = from.store.range.bind(from.store);
+  from.store.range = (request) => range({ ...request, limit: 1 });
+  const { stdout } = await rstore(from, ["range", "--serializable"]);
+  expect(stdout.match(/newer/g)).toHaveLength(3);
+});
