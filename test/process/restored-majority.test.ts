@@ -1,5 +1,6 @@
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { expect, it } from "vitest";
+import { rstore } from "../backup/commands.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
@@ -44,6 +45,13 @@ async function expectRefusal(replica: ReplicaProcess): Promise<void> {
   expect(replica.crashes.pop()).toContain("this member has them");
 }
 
+/** `rstore recover` reads the directories of stopped replicas. */
+async function expectNoRecovery(cluster: Cluster, advice: string): Promise<void> {
+  await Promise.all(cluster.running.map((replica) => replica.stop()));
+  const ended = await rstore(undefined, ["recover", ...cluster.replicas.map(({ dataDir }) => dataDir)]);
+  expect(ended).toMatchObject({ code: 4, stderr: expect.stringContaining(advice) });
+}
+
 it("a member keeps the writes that two restored disks lack, also when these can send only a snapshot (B2)", {
   timeout: 240_000,
 }, async () => {
@@ -69,6 +77,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
     renameSync(replica.dataDir, `${replica.dataDir}.original`);
     replaceDirectory(replica, `${replica.dataDir}.old`);
   }
+  await expectNoRecovery(cluster, `${intact.dataDir} has committed entries that are missing in`);
   await start(restored);
   // Entries of the same term would look alike in both histories.
   while ((await termOf(await cluster.leader())) <= term) {
@@ -78,6 +87,8 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   // With a shorter log than the intact member, the leader would be the one that ends.
   const client = cluster.client();
   for (let at = 0; at < 30; at++) await cluster.write("other", "history", client);
+  await expectNoRecovery(cluster, "the histories differ");
+  await start(restored);
 
   await expectRefusal(intact);
   await compactBeyond(cluster, (await (await cluster.leader()).status()).lastIndex);
@@ -89,10 +100,11 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await expectRefusal(intact);
   rmSync(store, { recursive: true, force: true });
   renameSync(`${intact.dataDir}.store`, store);
+  await expectNoRecovery(cluster, "the histories differ");
 
   // With the original disks, it takes snapshots again.
-  await stopAll();
   for (const replica of restored) replaceDirectory(replica, `${replica.dataDir}.original`);
+  await expectNoRecovery(cluster, "start their replicas, and nothing is lost");
   await start(cluster.replicas);
   await cluster.write("later", "1");
   await cluster.expectConverged();

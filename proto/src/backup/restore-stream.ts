@@ -63,6 +63,16 @@ export interface SurvivorReport {
   readonly keys: number;
   /** When the last write was proposed. Undefined if the log has none. */
   readonly time?: string;
+  readonly history: LogHistory;
+}
+
+/** What is needed to see whether one disk has the entries that another has committed. */
+export interface LogHistory {
+  readonly commitIndex: number;
+  /** The first known index of each term, ascending from the last compacted entry. */
+  readonly terms: readonly { readonly index: number; readonly term: number }[];
+  /** The member has met a leader that lacked its committed entries, and none since that had them. */
+  readonly isAhead: boolean;
 }
 
 export function frameHead(type: number, kind: number, length: number): Uint8Array {

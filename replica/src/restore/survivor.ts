@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
-import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
+import type { LogHistory, SurvivorReport } from "@rstore/proto/backup/restore-stream";
 import { formatId } from "@rstore/proto/words/ids";
 import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { Applier } from "../apply/applier.ts";
@@ -25,11 +25,15 @@ const READ_MAX_BYTES = 4 * 1024 * 1024;
 export class Survivor {
   readonly applier: Applier;
   readonly #directory: DataDirectory;
+  readonly #commitIndex: bigint;
   #timeMs: number | undefined;
 
   private constructor(directory: DataDirectory, applier: Applier) {
     this.#directory = directory;
     this.applier = applier;
+    // The log and the store are flushed separately, so either can know of the later commit.
+    const { commit } = directory.log.durablePosition();
+    this.#commitIndex = commit > applier.appliedIndex ? commit : applier.appliedIndex;
   }
 
   /** Throws a FatalError if the directory is in use, is damaged, or has no data of a member. */
@@ -111,7 +115,19 @@ export class Survivor {
       keys: store.totalKeys + (unfinished?.deleted ?? 0),
       ...(unfinished && { unfinishedIndex: Number(unfinished.index) }),
       ...(this.#timeMs !== undefined && { time: new Date(this.#timeMs).toISOString() }),
+      history: this.#history(),
     };
+  }
+
+  #history(): LogHistory {
+    const { log, aheadIndex } = this.#directory;
+    const terms: LogHistory["terms"][number][] = [];
+    for (let index = log.firstIndex() - 1n; index <= log.lastIndex(); index++) {
+      const term = Number(log.term(index) ?? 0n);
+      if (term !== terms.at(-1)?.term) terms.push({ index: Number(index), term });
+    }
+    const isAhead = aheadIndex !== undefined && this.#commitIndex <= aheadIndex;
+    return { commitIndex: Number(this.#commitIndex), terms, isAhead };
   }
 
   close(): Promise<void> {

@@ -18,14 +18,29 @@ const survivor = (memberId: string, voters: readonly string[], outgoing?: readon
   lastIndex: 10,
   revision: 5,
   keys: 3,
+  history: { commitIndex: 10, terms: [{ index: 0, term: 2 }], isAhead: false },
 });
 
+const three = ["a", "b", "c"];
+const five = [...three, "d", "e"];
+
+/** `log` has the term of each entry from index 1 on, and "-" for each entry before the last compacted one. */
+function disk(
+  memberId: string,
+  voters: readonly string[],
+  log: string,
+  commitIndex: number,
+  isAhead = false,
+) {
+  const entries = [...log].map((term, at) => ({ index: at + 1, term: Number(term) }));
+  const terms = entries.filter((_, at) => log[at] !== "-" && log[at] !== log[at - 1]);
+  const end = { lastIndex: log.length, lastTerm: Number(log.at(-1)) };
+  return { ...survivor(memberId, voters), ...end, history: { commitIndex, terms, isAhead } };
+}
+
 test("members with a majority are started, not recovered", () => {
-  const voters = ["a", "b", "c"];
-  expect(() => planRecovery([survivor("a", voters), survivor("b", voters)])).toThrow(
-    "2 of 3 voters are here",
-  );
-  expect(planRecovery([survivor("a", voters)]).chosen.memberId).toBe("a");
+  expect(() => planRecovery([survivor("a", three), survivor("b", three)])).toThrow("2 of 3 voters are here");
+  expect(planRecovery([survivor("a", three)]).chosen.memberId).toBe("a");
 });
 
 test("during a change of members a majority of the former voters is needed, too", () => {
@@ -34,10 +49,52 @@ test("during a change of members a majority of the former voters is needed, too"
   expect(() => planRecovery(both)).toThrow("2 of 2 voters are here");
 });
 
+test.each([
+  ["is behind", disk("b", three, "11", 2)],
+  ["has uncommitted entries of an older term", disk("b", three, "111111", 2)],
+  ["has compacted the other's log", disk("b", three, "-----22", 7)],
+])("a majority is started if one disk only %s", (_, other) => {
+  expect(() => planRecovery([disk("a", three, "1122", 4), other])).toThrow("2 of 3 voters are here");
+});
+
+test("a majority is started if the disks without an entry are one as well, and the entry was not committed", () => {
+  const disks = [disk("a", three, "1111", 2), disk("b", three, "11", 2), disk("c", three, "11", 2)];
+  expect(() => planRecovery(disks)).toThrow("3 of 3 voters are here");
+});
+
+test("old copies that could elect a leader are not started with the disk that has newer entries (B2)", () => {
+  const disks = [disk("a", three, "1111", 4), disk("b", three, "11", 2), disk("c", three, "11", 2)];
+  expect(() => planRecovery(disks)).toThrow(
+    "/disks/a has committed entries that are missing in /disks/b and /disks/c. Don't start these replicas together: run the command again without /disks/b and /disks/c",
+  );
+});
+
+test.each([
+  ["a longer log", disk("a", three, "1111", 4), disk("b", three, "112222", 6)],
+  ["a shorter log", disk("a", three, "1111", 4), disk("b", three, "112", 3)],
+  ["a lower term", disk("a", three, "1133", 4), disk("b", three, "112222", 6)],
+  ["a compacted log", disk("a", three, "1111", 4, true), disk("b", three, "-----22", 7)],
+  ["no majority", disk("a", five, "1111", 4), disk("b", five, "112222", 6)],
+])("an old copy with a history of its own and %s is neither started nor chosen (B2)", (_, intact, copy) => {
+  expect(() => planRecovery([intact, copy])).toThrow("the histories differ");
+  expect(() => planRecovery([copy, intact])).toThrow("the histories differ");
+});
+
+test("a disk that has met a leader without its entries is started with disks that have them", () => {
+  const disks = [disk("a", three, "1111", 4, true), disk("b", three, "111122", 6)];
+  expect(() => planRecovery(disks)).toThrow("2 of 3 voters are here");
+});
+
+test("an uncommitted entry of a higher term is not chosen over a committed one (Raft §5.4.2)", () => {
+  expect(() => planRecovery([disk("a", five, "12", 2), disk("b", five, "13", 1)])).toThrow(
+    "run the command again without /disks/b",
+  );
+});
+
 test("a plan does not promise entries that a snapshot has superseded", () => {
-  const disk = survivor("a", ["a", "b"]);
-  expect(extentText(disk)).toBe("everything up to index 10 of term 2");
-  expect(extentText({ ...disk, unfinishedIndex: 8 })).toMatch(/^everything up to revision 5\. .* entry 8/);
+  const whole = survivor("a", ["a", "b"]);
+  expect(extentText(whole)).toBe("everything up to index 10 of term 2");
+  expect(extentText({ ...whole, unfinishedIndex: 8 })).toMatch(/^everything up to revision 5\. .* entry 8/);
 });
 
 test("a user who may not read the folder of an interrupted recovery is not told that there is no data", async () => {

@@ -17,6 +17,7 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
 import { plural } from "../plural.ts";
 import { typedCommand } from "../typed-commands.ts";
+import { canElect, findHistoryConflict } from "./compare-histories.ts";
 import { RAISE_REVISION_DEFAULT, type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 
@@ -24,6 +25,8 @@ import { ReplicaTool } from "./replica-tool.ts";
 const LINKS_MAX = 40;
 
 const OTHERS_ADVICE = "add the others with empty disks, and never start a replica of the old cluster again";
+
+const list = new Intl.ListFormat("en-GB");
 
 export interface RecoverFlags extends ReplicaFlags {
   readonly confirm?: string;
@@ -75,7 +78,8 @@ export async function recoverCluster(
   }
   const plan = planRecovery(survivors);
   if (flags.confirm === undefined) {
-    await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors }, () =>
+    const shown = survivors.map(({ history: _, ...rest }) => rest);
+    await context.print({ plan: plan.id, chosen: plan.chosen.memberId, survivors: shown }, () =>
       planText(io, plan, flags),
     );
     return;
@@ -209,16 +213,35 @@ export function planRecovery(survivors: readonly SurvivorReport[]): RecoveryPlan
     const message = `${stranger.dataDir} belongs to cluster ${stranger.clusterId}, and ${chosen.dataDir} to ${chosen.clusterId}`;
     throw new CliError(exitCodes.usage, message);
   }
-  const here = new Set(survivors.map(({ memberId }) => memberId));
-  const { voters, outgoing = voters } = chosen;
-  const hasMajority = (of: readonly string[]) => of.filter((voter) => here.has(voter)).length > of.length / 2;
-  if (hasMajority(voters) && hasMajority(outgoing)) {
-    const all = [...new Set([...voters, ...outgoing])];
-    const present = all.filter((voter) => here.has(voter));
-    const message = `${present.length} of ${all.length} voters are here, which is a majority: start their replicas, and nothing is lost`;
+  refuseHistoryConflict(survivors);
+  if (canElect(survivors)) {
+    const voters = votersOf(chosen);
+    const present = voters.length - absentVoters(chosen, survivors).length;
+    const message = `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost`;
     throw new CliError(exitCodes.notApplied, message);
   }
   return { id: recoveryPlanId(chosen), chosen, survivors };
+}
+
+function refuseHistoryConflict(survivors: readonly SurvivorReport[]): void {
+  const conflict = findHistoryConflict(survivors);
+  if (conflict === undefined) return;
+  const { owner, lacking, rival } = conflict;
+  const others = list.format(lacking.map(({ dataDir }) => dataDir));
+  const problem = `${owner.dataDir} has committed entries that are missing in ${others}`;
+  const message =
+    rival === undefined
+      ? `${problem}. Don't start these replicas together: run the command again without ${others}`
+      : `the histories differ: ${problem}, and ${rival.dataDir} has some that are missing in ${owner.dataDir}. Don't start these replicas together, and keep all folders. Run the command again without those that were restored from old copies. The new cluster lacks what was written to them after the restore`;
+  throw new CliError(exitCodes.notApplied, message);
+}
+
+function votersOf({ voters, outgoing = [] }: SurvivorReport): readonly string[] {
+  return [...new Set([...voters, ...outgoing])];
+}
+
+function absentVoters(chosen: SurvivorReport, survivors: readonly SurvivorReport[]): readonly string[] {
+  return votersOf(chosen).filter((voter) => !survivors.some(({ memberId }) => memberId === voter));
 }
 
 async function planText(
@@ -235,15 +258,14 @@ async function planText(
     String(survivor.keys),
     survivor.time ?? "-",
   ]);
-  const voters = new Set([...chosen.voters, ...(chosen.outgoing ?? [])]);
-  const lost = [...voters].filter((voter) => !survivors.some(({ memberId }) => memberId === voter));
+  const lost = absentVoters(chosen, survivors);
   const [disk, neverStart] =
     lost.length === 1 ? ["its disk", "it never starts"] : ["one of their disks", "they never start"];
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with ${extentText(chosen)}.`,
-    `Whatever ${plural(lost.length, "member")} ${new Intl.ListFormat("en-GB").format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
+    `Whatever ${plural(lost.length, "member")} ${list.format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
     `If ${disk} can be brought back, do that instead. Otherwise make sure that ${neverStart} again, and run`,
     `  $ ${typedCommand("rstore recover", io.env)} ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${optionsText(flags)} --confirm ${id}`,
   ].join("\n");
