@@ -87,7 +87,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   // With a shorter log than the intact member, the leader would be the one that ends.
   const client = cluster.client();
   for (let at = 0; at < 30; at++) await cluster.write("other", "history", client);
-  await expectNoRecovery(cluster, "the histories differ");
+  await expectNoRecovery(cluster, "differ from those in");
   await start(restored);
 
   await expectRefusal(intact);
@@ -100,7 +100,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await expectRefusal(intact);
   rmSync(store, { recursive: true, force: true });
   renameSync(`${intact.dataDir}.store`, store);
-  await expectNoRecovery(cluster, "the histories differ");
+  await expectNoRecovery(cluster, "has met a leader that lacked its committed entries");
 
   // With the original disks, it takes snapshots again.
   for (const replica of restored) replaceDirectory(replica, `${replica.dataDir}.original`);

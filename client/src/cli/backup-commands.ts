@@ -165,6 +165,7 @@ function addRecover(program: Command, io: CliIo): void {
       `
 Without --confirm it only shows what each disk has, and the plan. The old data is always kept. If the folders are on
 several hosts, run it on each, and confirm the plan with the highest term, and then the highest index.
+Leave out disks that were restored from old copies, even if their term is higher.
 ${example("rstore recover /var/lib/rstore")}`,
     )
     .action(async (folders: readonly string[], flags: RecoverFlags, command: Command) => {

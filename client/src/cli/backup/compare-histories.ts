@@ -2,43 +2,65 @@ import { chooseSurvivor } from "@rstore/proto/backup/recovery-plan";
 import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 
 /** Neither a recovery nor a start of the replicas is sure to keep the committed entries of `owner`. */
-interface HistoryConflict {
+export interface HistoryConflict {
+  /**
+   * - `different`: the others have committed other entries.
+   * - `missing`: they lack committed entries of `owner`.
+   * - `unproven`: `owner` has met a leader without its entries, and their logs are compacted too far to compare.
+   */
+  readonly kind: "different" | "missing" | "unproven";
   readonly owner: SurvivorReport;
-  readonly lacking: readonly SurvivorReport[];
-  /** One of `lacking` with committed entries that `owner` lacks. */
-  readonly rival: SurvivorReport | undefined;
+  readonly others: readonly SurvivorReport[];
 }
 
-/**
- * A disk that lacks a committed entry is usually just behind. It is a conflict if a recovery would choose that disk, or if
- * such disks could elect a leader, which Raft rules out unless disks went back in time (B2).
- */
+/** Returns the most certain conflict among disks of one cluster, such as after a restore of old copies (B2). */
 export function findHistoryConflict(disks: readonly SurvivorReport[]): HistoryConflict | undefined {
   const chosen = chooseSurvivor(disks);
-  for (const owner of disks) {
-    const lacking = disks.filter((disk) => disk !== owner && lacksCommitted(disk, owner));
-    if (lacking.includes(chosen) || (lacking.length > 0 && canElect(lacking))) {
-      return { owner, lacking, rival: lacking.find((disk) => lacksCommitted(owner, disk)) };
+  // A disk that lacks a committed entry is usually just behind.
+  const couldWin = (others: readonly SurvivorReport[]) => others.includes(chosen) || canElect(others);
+  const checks = { different: hasOtherHistory, missing: lacksCommitted, unproven: mayLackCommitted };
+  for (const kind of ["different", "missing", "unproven"] as const) {
+    for (const owner of disks) {
+      const others = disks.filter((disk) => checks[kind](disk, owner));
+      if (others.length > 0 && (kind === "different" || couldWin(others))) return { kind, owner, others };
     }
   }
   return undefined;
 }
 
-/** Whether the disks are a majority for the one among them that has the longest log. */
+/** Whether the disks are a majority in the configuration of the most recent log. */
 export function canElect(disks: readonly SurvivorReport[]): boolean {
   const { voters, outgoing = voters } = chooseSurvivor(disks);
   const here = new Set(disks.map(({ memberId }) => memberId));
   return [voters, outgoing].every((half) => half.filter((voter) => here.has(voter)).length > half.length / 2);
 }
 
-function lacksCommitted(disk: SurvivorReport, owner: SurvivorReport): boolean {
-  const { commitIndex, isAhead } = owner.history;
-  if (disk.lastIndex < commitIndex) return true;
-  const term = termAt(disk, commitIndex);
-  // A compacted log does not show whether it had the entry.
-  return term === undefined ? isAhead : term !== termAt(owner, commitIndex);
+function hasOtherHistory(a: SurvivorReport, b: SurvivorReport): boolean {
+  return hasHigherTermEarlier(a, b) || hasHigherTermEarlier(b, a);
 }
 
+/** Terms never decrease in one history, so committed entries can be compared even if the logs don't overlap. */
+function hasHigherTermEarlier({ history }: SurvivorReport, other: SurvivorReport): boolean {
+  return history.terms.some(({ index, term }) => {
+    const otherIndex = Math.max(index, other.history.terms[0]!.index);
+    const areCommitted = index <= history.commitIndex && otherIndex <= other.history.commitIndex;
+    return areCommitted && term > termAt(other, otherIndex)!;
+  });
+}
+
+function lacksCommitted(disk: SurvivorReport, owner: SurvivorReport): boolean {
+  const { commitIndex } = owner.history;
+  if (disk.lastIndex < commitIndex) return true;
+  const term = termAt(disk, commitIndex);
+  return term !== undefined && term !== termAt(owner, commitIndex);
+}
+
+function mayLackCommitted(disk: SurvivorReport, owner: SurvivorReport): boolean {
+  const { isAhead, commitIndex } = owner.history;
+  return lacksCommitted(disk, owner) || (isAhead && termAt(disk, commitIndex) === undefined);
+}
+
+/** Undefined if the log is compacted past `index`. */
 function termAt({ history }: SurvivorReport, index: number): number | undefined {
   return history.terms.findLast((start) => start.index <= index)?.term;
 }

@@ -57,7 +57,7 @@ test.each([
   expect(() => planRecovery([disk("a", three, "1122", 4), other])).toThrow("2 of 3 voters are here");
 });
 
-test("a majority is started if the disks without an entry are one as well, and the entry was not committed", () => {
+test("a majority is started if most disks lack only uncommitted entries", () => {
   const disks = [disk("a", three, "1111", 2), disk("b", three, "11", 2), disk("c", three, "11", 2)];
   expect(() => planRecovery(disks)).toThrow("3 of 3 voters are here");
 });
@@ -65,7 +65,7 @@ test("a majority is started if the disks without an entry are one as well, and t
 test("old copies that could elect a leader are not started with the disk that has newer entries (B2)", () => {
   const disks = [disk("a", three, "1111", 4), disk("b", three, "11", 2), disk("c", three, "11", 2)];
   expect(() => planRecovery(disks)).toThrow(
-    "/disks/a has committed entries that are missing in /disks/b and /disks/c. Don't start these replicas together: run the command again without /disks/b and /disks/c",
+    "/disks/a has committed entries that are missing in /disks/b and /disks/c. Keep all folders",
   );
 });
 
@@ -73,11 +73,17 @@ test.each([
   ["a longer log", disk("a", three, "1111", 4), disk("b", three, "112222", 6)],
   ["a shorter log", disk("a", three, "1111", 4), disk("b", three, "112", 3)],
   ["a lower term", disk("a", three, "1133", 4), disk("b", three, "112222", 6)],
-  ["a compacted log", disk("a", three, "1111", 4, true), disk("b", three, "-----22", 7)],
+  ["a lower term in a compacted log", disk("a", three, "1133", 4), disk("b", three, "-----22", 7)],
+  ["only entries that the other has compacted", disk("a", three, "-----11", 7), disk("b", three, "112", 3)],
   ["no majority", disk("a", five, "1111", 4), disk("b", five, "112222", 6)],
 ])("an old copy with a history of its own and %s is neither started nor chosen (B2)", (_, intact, copy) => {
-  expect(() => planRecovery([intact, copy])).toThrow("the histories differ");
-  expect(() => planRecovery([copy, intact])).toThrow("the histories differ");
+  expect(() => planRecovery([intact, copy])).toThrow("in /disks/a differ from those in /disks/b");
+  expect(() => planRecovery([copy, intact])).toThrow("in /disks/b differ from those in /disks/a");
+});
+
+test("a disk that has met a leader without its entries is not given up for a compacted log, unless a person says so", () => {
+  const disks = [disk("a", three, "1111", 4, true), disk("b", three, "-----22", 7)];
+  expect(() => planRecovery(disks)).toThrow(/may be missing in \/disks\/b.*delete \/disks\/a\/ahead/);
 });
 
 test("a disk that has met a leader without its entries is started with disks that have them", () => {
@@ -87,7 +93,7 @@ test("a disk that has met a leader without its entries is started with disks tha
 
 test("an uncommitted entry of a higher term is not chosen over a committed one (Raft §5.4.2)", () => {
   expect(() => planRecovery([disk("a", five, "12", 2), disk("b", five, "13", 1)])).toThrow(
-    "run the command again without /disks/b",
+    "If none was restored, leave out /disks/b",
   );
 });
 

@@ -17,7 +17,7 @@ import { CliError, exitCodes } from "../exit-codes.ts";
 import { table } from "../output.ts";
 import { plural } from "../plural.ts";
 import { typedCommand } from "../typed-commands.ts";
-import { canElect, findHistoryConflict } from "./compare-histories.ts";
+import { canElect, findHistoryConflict, type HistoryConflict } from "./compare-histories.ts";
 import { RAISE_REVISION_DEFAULT, type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 
@@ -213,27 +213,30 @@ export function planRecovery(survivors: readonly SurvivorReport[]): RecoveryPlan
     const message = `${stranger.dataDir} belongs to cluster ${stranger.clusterId}, and ${chosen.dataDir} to ${chosen.clusterId}`;
     throw new CliError(exitCodes.usage, message);
   }
-  refuseHistoryConflict(survivors);
+  const conflict = findHistoryConflict(survivors);
+  if (conflict !== undefined) throw new CliError(exitCodes.notApplied, conflictText(conflict));
   if (canElect(survivors)) {
     const voters = votersOf(chosen);
     const present = voters.length - absentVoters(chosen, survivors).length;
-    const message = `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost`;
+    const message = `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost. This does not hold if a disk of the cluster was restored from an old copy`;
     throw new CliError(exitCodes.notApplied, message);
   }
   return { id: recoveryPlanId(chosen), chosen, survivors };
 }
 
-function refuseHistoryConflict(survivors: readonly SurvivorReport[]): void {
-  const conflict = findHistoryConflict(survivors);
-  if (conflict === undefined) return;
-  const { owner, lacking, rival } = conflict;
-  const others = list.format(lacking.map(({ dataDir }) => dataDir));
-  const problem = `${owner.dataDir} has committed entries that are missing in ${others}`;
-  const message =
-    rival === undefined
-      ? `${problem}. Don't start these replicas together: run the command again without ${others}`
-      : `the histories differ: ${problem}, and ${rival.dataDir} has some that are missing in ${owner.dataDir}. Don't start these replicas together, and keep all folders. Run the command again without those that were restored from old copies. The new cluster lacks what was written to them after the restore`;
-  throw new CliError(exitCodes.notApplied, message);
+/** The logs don't show which disk is an old copy: either side can have the higher term or the longer log. */
+function conflictText({ kind, owner, others }: HistoryConflict): string {
+  const folders = list.format(others.map(({ dataDir }) => dataDir));
+  const advice =
+    "Keep all folders, and start no replica on them. Run the command again without the folders that were restored from old copies: a recovery then lacks the writes that only those copies have";
+  switch (kind) {
+    case "different":
+      return `the committed entries in ${owner.dataDir} differ from those in ${folders}. ${advice}`;
+    case "missing":
+      return `${owner.dataDir} has committed entries that are missing in ${folders}. ${advice}. If none was restored, leave out ${folders}`;
+    case "unproven":
+      return `the member of ${owner.dataDir} has met a leader that lacked its committed entries, and they may be missing in ${folders}, too. ${advice}. If none was restored, delete ${join(owner.dataDir, "ahead")} and run the command again`;
+  }
 }
 
 function votersOf({ voters, outgoing = [] }: SurvivorReport): readonly string[] {
@@ -266,7 +269,7 @@ async function planText(
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with ${extentText(chosen)}.`,
     `Whatever ${plural(lost.length, "member")} ${list.format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
-    `If ${disk} can be brought back, do that instead. Otherwise make sure that ${neverStart} again, and run`,
+    `If ${disk} can be brought back, do that instead; an old copy of a disk does not count. Otherwise make sure that ${neverStart} again, and run`,
     `  $ ${typedCommand("rstore recover", io.env)} ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${optionsText(flags)} --confirm ${id}`,
   ].join("\n");
 }
