@@ -120,13 +120,13 @@ export class Survivor {
   }
 
   #history(): LogHistory {
-    const { log, aheadIndex } = this.#directory;
+    const { log } = this.#directory;
     const terms: LogHistory["terms"][number][] = [];
     for (let index = log.firstIndex() - 1n; index <= log.lastIndex(); index++) {
       const term = Number(log.term(index) ?? 0n);
       if (term !== terms.at(-1)?.term) terms.push({ index: Number(index), term });
     }
-    const isAhead = aheadIndex !== undefined && this.#commitIndex <= aheadIndex;
+    const isAhead = this.#directory.aheadIndex(this.#commitIndex) !== undefined;
     return { commitIndex: Number(this.#commitIndex), terms, isAhead };
   }
 

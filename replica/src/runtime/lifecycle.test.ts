@@ -262,7 +262,7 @@ describe("what a replica is", () => {
     const snapshot = { index: 9n, term: 1n, configuration: { index: 1n, configuration } };
     const { log, store, snapshots } = directory;
     const recovering: DataDirectory = {
-      ...{ path, log, store, snapshots, notes: [] },
+      ...{ path, log, store, snapshots, notes: [], aheadIndex: () => undefined },
       identity: { ...directory.identity, clusterId },
       start: { kind: "needsSnapshot", minIndex: 9n, configuration: undefined, reason: "damaged" },
       ...over,

@@ -43,9 +43,9 @@ export class MemberSnapshots {
 
   offered(offer: SnapshotOffer): void {
     const { directory, failed } = this.#parts;
-    const { aheadIndex } = directory;
-    // A snapshot does not show that its history differs. A higher commit index shows that a later leader had the entries.
-    if (aheadIndex !== undefined && this.#member.node.status().commit <= aheadIndex) {
+    const aheadIndex = directory.aheadIndex(this.#member.node.status().commit);
+    // A snapshot does not show that its history differs.
+    if (aheadIndex !== undefined) {
       failed(new AheadOfLeaderError(aheadIndex));
       return;
     }

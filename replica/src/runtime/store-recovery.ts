@@ -99,9 +99,9 @@ export class StoreRecovery {
   offered(offer: SnapshotOffer): void {
     const { directory, minIndex, failed } = this.#parts;
     if (this.#stopped || offer.snapshot.index < minIndex) return;
-    const { aheadIndex, log } = directory;
-    // The log may have the only copy of these entries.
-    if (aheadIndex !== undefined && log.durablePosition().commit <= aheadIndex) {
+    const aheadIndex = directory.aheadIndex(directory.log.durablePosition().commit);
+    // A snapshot would replace the log, which may have the only copy of the marked entries.
+    if (aheadIndex !== undefined) {
       failed(new AheadOfLeaderError(aheadIndex));
       return;
     }

@@ -30,3 +30,13 @@ it("a crash loop does not write the same mark again, because an interrupted writ
   (await open()).markAhead(5n);
   expect(statSync(at("ahead")).mtimeMs).toBe(0);
 });
+
+it("the mark applies until the member commits a later entry", async () => {
+  await seeded(10, 5);
+  const first = await open();
+  expect(first.aheadIndex(5n)).toBeUndefined();
+  first.markAhead(5n);
+  await first.close();
+  const second = await open();
+  expect([4n, 5n, 6n].map((commit) => second.aheadIndex(commit))).toEqual([5n, 5n, undefined]);
+});

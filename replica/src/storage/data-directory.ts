@@ -90,10 +90,6 @@ export class LocalDirectory implements DataDirectory {
     return this.#start;
   }
 
-  get aheadIndex(): bigint | undefined {
-    return this.#parts.aheadIndex;
-  }
-
   get log(): RaftLog {
     return this.#parts.log;
   }
@@ -165,10 +161,15 @@ export class LocalDirectory implements DataDirectory {
   }
 
   markAhead(index: bigint): void {
-    // A write empties the file first.
-    if (index === this.aheadIndex) return;
+    // A rewrite truncates the file first, so a crash in the middle would lose the mark.
+    if (index === this.#parts.aheadIndex) return;
     const { machine, layout } = this.#parts.context;
     writeAheadMark(machine.files, layout, this.identity, index);
+  }
+
+  aheadIndex(commitIndex: bigint): bigint | undefined {
+    const marked = this.#parts.aheadIndex;
+    return marked !== undefined && commitIndex <= marked ? marked : undefined;
   }
 
   moveLog(): Promise<boolean> {

@@ -201,8 +201,6 @@ export interface DataDirectory {
   readonly incoming: SnapshotSink;
   /** Repairs that were made at start, for the log. `noted` reports later ones. */
   readonly notes: readonly string[];
-  /** The index that an earlier process of this member gave to `markAhead`. */
-  readonly aheadIndex: bigint | undefined;
 
   /** Binds a blank disk to a cluster durably. Idempotent. Throws wrongCluster. */
   stampCluster(clusterId: bigint): Promise<void>;
@@ -221,6 +219,11 @@ export interface DataDirectory {
   giveUpStore(why: string): void;
   /** Records that a leader lacks the entry that this member has committed at `index`. For a process that is about to end. */
   markAhead(index: bigint): void;
+  /**
+   * Returns the index that an earlier process of this member gave to `markAhead`, unless `commitIndex` is higher.
+   * A higher commit index shows that a later leader had the marked entry.
+   */
+  aheadIndex(commitIndex: bigint): bigint | undefined;
   /**
    * Moves the log from `raft/` to segments in `log/` while it is in use. Afterwards a replica that does not know
    * segments refuses the directory (unknownFormat). Returns false if the log was moved before, or if the directory is
