@@ -15,7 +15,7 @@ const failuresForRestMax = 1 + Math.ceil(Math.log2(restMaxMs / restFirstMs));
 /** Much longer than a stream needs to notice that its member hangs. */
 const streamRestMs = 60_000;
 
-/** An option of the command line's client: it does not learn the leader, so only the given endpoints get calls. */
+/** Key of an internal client option. With it, the client ignores a leader that is not among its endpoints. */
 export const onlyGiven: unique symbol = Symbol("onlyGiven");
 
 export interface Endpoint {

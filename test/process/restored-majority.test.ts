@@ -60,7 +60,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   const restored = cluster.replicas.filter((replica) => replica !== intact);
   const stopAll = () => Promise.all(cluster.running.map((replica) => replica.stop()));
   const start = (replicas: readonly ReplicaProcess[]) => Promise.all(replicas.map((one) => one.start()));
-  // Otherwise a lost store is built again from the log.
+  // With a complete log, a member would rebuild its lost store from that log and need no snapshot.
   await compactBeyond(cluster, 10n);
   await cluster.expectConverged();
   for (const replica of restored) {
@@ -94,7 +94,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await compactBeyond(cluster, (await (await cluster.leader()).status()).lastIndex);
   await expectRefusal(intact);
 
-  // Without its store, the newer writes can still be salvaged from its log.
+  // The intact member also refuses a snapshot if its store is lost, because its log still has the newer writes.
   const store = `${intact.dataDir}/store`;
   renameSync(store, `${intact.dataDir}.store`);
   await expectRefusal(intact);

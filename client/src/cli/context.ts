@@ -184,7 +184,7 @@ export class CommandContext {
       isLong = false,
       /** Also uses members that the endpoints name. */
       discover = false,
-      /** Does not even use the leader that a response names. */
+      /** Calls only the given endpoints, even if a response names another member as the leader. */
       isOnlyGiven = false,
       withoutUser = false,
       /** Resolves when the work first calls the store. It may wait for its input before that. */

@@ -66,12 +66,12 @@ export interface SurvivorReport {
   readonly history: LogHistory;
 }
 
-/** What is needed to see whether one disk has the entries that another has committed. */
+/** A summary of a disk's log. `rstore recover` compares these to find committed entries that a disk lacks. */
 export interface LogHistory {
   readonly commitIndex: number;
   /** The first known index of each term, ascending from the last compacted entry. */
   readonly terms: readonly { readonly index: number; readonly term: number }[];
-  /** The member has met a leader that lacked its committed entries, and none since that had them. */
+  /** Whether a leader lacked committed entries of this member, and the member has committed nothing since. */
   readonly isAhead: boolean;
 }
 

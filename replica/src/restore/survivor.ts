@@ -31,7 +31,7 @@ export class Survivor {
   private constructor(directory: DataDirectory, applier: Applier) {
     this.#directory = directory;
     this.applier = applier;
-    // The log and the store are flushed separately, so either can know of the later commit.
+    // The log and the store are flushed separately, so the applied index can be above the log's commit index.
     const { commit } = directory.log.durablePosition();
     this.#commitIndex = commit > applier.appliedIndex ? commit : applier.appliedIndex;
   }

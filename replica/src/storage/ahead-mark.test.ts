@@ -21,7 +21,7 @@ it("the mark holds only for the member and the cluster that it was written for",
   expect(await readAheadMark(files, layout, { ...owner, clusterId: 3n })).toBeUndefined();
 });
 
-it("a crash loop does not write the same mark again, because an interrupted write would empty it", async () => {
+it("an unchanged mark is not rewritten after a restart", async () => {
   await seeded(10, 5);
   const first = await open();
   first.markAhead(5n);

@@ -1,12 +1,12 @@
 import { chooseSurvivor } from "@rstore/proto/backup/recovery-plan";
 import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 
-/** Neither a recovery nor a start of the replicas is sure to keep the committed entries of `owner`. */
+/** Committed entries of `owner` could be lost if these disks are started or recovered together. */
 export interface HistoryConflict {
   /**
-   * - `different`: the others have committed other entries.
-   * - `missing`: they lack committed entries of `owner`.
-   * - `unproven`: `owner` has met a leader without its entries, and their logs are compacted too far to compare.
+   * - `different`: `owner` and `others` have committed entries that contradict each other.
+   * - `missing`: `others` lack committed entries of `owner`.
+   * - `unproven`: `owner` has the mark `ahead`, and the logs of `others` are compacted too far to compare.
    */
   readonly kind: "different" | "missing" | "unproven";
   readonly owner: SurvivorReport;
@@ -16,7 +16,7 @@ export interface HistoryConflict {
 /** Returns the most certain conflict among disks of one cluster, such as after a restore of old copies (B2). */
 export function findHistoryConflict(disks: readonly SurvivorReport[]): HistoryConflict | undefined {
   const chosen = chooseSurvivor(disks);
-  // A disk that lacks a committed entry is usually just behind.
+  // Lagging disks are normal. They endanger entries only if a recovery chooses one, or if they can elect a leader.
   const couldWin = (others: readonly SurvivorReport[]) => others.includes(chosen) || canElect(others);
   const checks = { different: hasOtherHistory, missing: lacksCommitted, unproven: mayLackCommitted };
   for (const kind of ["different", "missing", "unproven"] as const) {
@@ -28,7 +28,7 @@ export function findHistoryConflict(disks: readonly SurvivorReport[]): HistoryCo
   return undefined;
 }
 
-/** Whether the disks are a majority in the configuration of the most recent log. */
+/** Whether the disks belong to a majority of the voters. The disk with the newest log says who the voters are. */
 export function canElect(disks: readonly SurvivorReport[]): boolean {
   const { voters, outgoing = voters } = chooseSurvivor(disks);
   const here = new Set(disks.map(({ memberId }) => memberId));
@@ -60,7 +60,7 @@ function mayLackCommitted(disk: SurvivorReport, owner: SurvivorReport): boolean 
   return lacksCommitted(disk, owner) || (isAhead && termAt(disk, commitIndex) === undefined);
 }
 
-/** Undefined if the log is compacted past `index`. */
+/** Returns the term of the entry at `index`, or undefined if compaction has removed that term. */
 function termAt({ history }: SurvivorReport, index: number): number | undefined {
   return history.terms.findLast((start) => start.index <= index)?.term;
 }

@@ -224,7 +224,7 @@ export function planRecovery(survivors: readonly SurvivorReport[]): RecoveryPlan
   return { id: recoveryPlanId(chosen), chosen, survivors };
 }
 
-/** The logs don't show which disk is an old copy: either side can have the higher term or the longer log. */
+/** The text does not say which disk was restored: a restored disk can have the higher term or the longer log. */
 function conflictText({ kind, owner, others }: HistoryConflict): string {
   const folders = list.format(others.map(({ dataDir }) => dataDir));
   const advice =

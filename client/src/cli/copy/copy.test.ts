@@ -588,7 +588,7 @@ test("a serializable export of a member without a leader says that it may be old
   expect((await rstore(from, ["export", "--serializable"])).stderr).toContain("has no leader");
 });
 
-test("a serializable export has the keys of the given member, also if its leader has another history", async () => {
+test("a serializable export reads from the given member, not from the leader", async () => {
   await clientOf([from]).put("newer", "1");
   await clientOf([to]).put("other", "1");
   from.leaderClientUrl = to.url;

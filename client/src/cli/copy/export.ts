@@ -47,7 +47,7 @@ export async function exportKeys(context: CommandContext, options: ExportOptions
     context.progress(`${options.file} has no export to continue: starting a new one, of ${keys}`);
   }
   const run = (client: Client) => exportWith(client, context, options, before);
-  // After a restore of disks, the leader can have other keys at the same revision.
+  // If disks were restored from old copies, the leader can have different keys than the given member.
   await context.withClient(run, { isLong: !options.serializable, isOnlyGiven: options.serializable });
 }
 
