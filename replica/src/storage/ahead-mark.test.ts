@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, statSync, utimesSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -7,7 +7,7 @@ import { layoutOf } from "./layout.ts";
 import { systemMachine } from "./system/system-machine.ts";
 import { useTestFolder } from "./testing/use-test-folder.ts";
 
-const { at, open, seeded } = useTestFolder();
+const { open, seeded } = useTestFolder();
 
 it("the mark holds only for the member and the cluster that it was written for", async () => {
   const layout = layoutOf(mkdtempSync(join(tmpdir(), "rstore-ahead-")));
@@ -19,16 +19,6 @@ it("the mark holds only for the member and the cluster that it was written for",
   expect(await readAheadMark(files, layout, owner)).toBe(17n);
   expect(await readAheadMark(files, layout, { ...owner, memberId: 3n })).toBeUndefined();
   expect(await readAheadMark(files, layout, { ...owner, clusterId: 3n })).toBeUndefined();
-});
-
-it("an unchanged mark is not rewritten after a restart", async () => {
-  await seeded(10, 5);
-  const first = await open();
-  first.markAhead(5n);
-  await first.close();
-  utimesSync(at("ahead"), 0, 0);
-  (await open()).markAhead(5n);
-  expect(statSync(at("ahead")).mtimeMs).toBe(0);
 });
 
 it("the mark applies until the member commits a later entry", async () => {

@@ -161,8 +161,6 @@ export class LocalDirectory implements DataDirectory {
   }
 
   markAhead(index: bigint): void {
-    // A rewrite truncates the file first, so a crash in the middle would lose the mark.
-    if (index === this.#parts.aheadIndex) return;
     const { machine, layout } = this.#parts.context;
     writeAheadMark(machine.files, layout, this.identity, index);
   }

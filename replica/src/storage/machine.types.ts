@@ -58,7 +58,10 @@ export interface FileSystem {
   remove(path: string): Promise<void>;
   syncFolder(path: string): Promise<void>;
   space(path: string): Promise<Space>;
-  /** Writes a file and flushes it with its folder synchronously, for a process that is about to end. */
+  /**
+   * Writes a short text and flushes the file with its folder synchronously, for a process that is about to end. An existing
+   * file is never empty in between.
+   */
   writeFileDurably(path: string, data: string): void;
 }
 

@@ -118,8 +118,10 @@ export class SimFileSystem implements FileSystem {
   writeFileDurably(path: string, data: string): void {
     const { state, enter, changed } = this.#parts;
     if (!enter()) throw new ProcessIsOver();
-    const file = openFile(state, path, "w");
-    writeWithinRoom(state, file, 0, Buffer.from(data));
+    const file = openFile(state, path, state.tree.find(path) === undefined ? "w" : "r+");
+    const bytes = Buffer.from(data);
+    writeWithinRoom(state, file, 0, bytes);
+    file.truncate(bytes.byteLength);
     file.flushed();
     state.tree.settle(state.tree.capture(state.tree.folder(path.slice(0, path.lastIndexOf("/")))));
     changed();

@@ -1,7 +1,6 @@
 import { spawnSync } from "node:child_process";
-import { constants, fstatSync, fsyncSync } from "node:fs";
+import { constants, fstatSync, fsyncSync, readFileSync } from "node:fs";
 import { open, readdir, statfs } from "node:fs/promises";
-import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
 import { useTestFolder } from "../testing/use-test-folder.ts";
@@ -25,15 +24,33 @@ test.each([
   expect(await readdir(folder)).toEqual([]);
 });
 
-test("a durable write of a file fails if only a part of it is written", () => {
-  const folder = temporaryFolder();
-  onTestFinished(() => removeFolder(folder));
-  const script = `import { systemFiles } from "${new URL("system-files.ts", import.meta.url)}";
-    systemFiles.writeFileDurably(process.argv[1], "x".repeat(10_000));`;
-  const node = [process.execPath, "-e", script, join(folder, "mark")];
-  // The limit cuts a write short, as a full disk does.
-  const { stderr } = spawnSync("sh", ["-c", 'ulimit -f 1; exec "$@"', "sh", ...node], { encoding: "utf8" });
-  expect(stderr).toContain("EFBIG");
+describe("a durable write of a file", () => {
+  const { at } = useTestFolder();
+
+  /** The limit of the file size cuts a write short, as a full disk does. Returns the error output. */
+  function writeWithin(blocks: number): string {
+    const script = `import { systemFiles } from "${new URL("system-files.ts", import.meta.url)}";
+      systemFiles.writeFileDurably(process.argv[1], "x".repeat(10_000));`;
+    const node = [process.execPath, "-e", script, at("mark")];
+    return spawnSync("sh", ["-c", `ulimit -f ${blocks}; exec "$@"`, "sh", ...node], { encoding: "utf8" })
+      .stderr;
+  }
+
+  test("fails if only a part of it is written", () => {
+    expect(writeWithin(1)).toContain("EFBIG");
+  });
+
+  test("keeps the old text if nothing can be written", () => {
+    systemFiles.writeFileDurably(at("mark"), "old");
+    expect(writeWithin(0)).toContain("EFBIG");
+    expect(readFileSync(at("mark"), "utf8")).toBe("old");
+  });
+
+  test("leaves nothing of a longer text", () => {
+    systemFiles.writeFileDurably(at("mark"), "longer");
+    systemFiles.writeFileDurably(at("mark"), "né");
+    expect(readFileSync(at("mark"), "utf8")).toBe("né");
+  });
 });
 
 // The page cache outlives a killed process, and the simulator replaces this module. So neither shows a missing flush.

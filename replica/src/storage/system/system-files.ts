@@ -1,4 +1,4 @@
-import { closeSync, constants, fsyncSync, openSync, writeFileSync } from "node:fs";
+import { closeSync, constants, fsyncSync, ftruncateSync, openSync, writeFileSync } from "node:fs";
 import {
   type FileHandle,
   open,
@@ -118,8 +118,10 @@ export const systemFiles: FileSystem = {
     return { freeBytes: bavail * bsize, totalBytes: blocks * bsize, isOutOfInodes };
   },
   writeFileDurably(path, data) {
-    const file = openSync(path, "w", fileMode);
+    // Without truncating first, a crash or a failed write leaves the old text. Unlike a rename, this needs no free space.
+    const file = openSync(path, constants.O_WRONLY | constants.O_CREAT, fileMode);
     writeFileSync(file, data);
+    ftruncateSync(file, Buffer.byteLength(data));
     fsyncSync(file);
     closeSync(file);
     const folder = openSync(dirname(path), "r");
