@@ -8,6 +8,16 @@ import { clusterForTest } from "../cluster/use-cluster.ts";
 
 const diverged = 80;
 const settings = { logRetainedEntries: 200, flushIntervalMs: 50 };
+const start = (replicas: readonly ReplicaProcess[]) => Promise.all(replicas.map((one) => one.start()));
+
+async function writeOften(
+  cluster: Cluster,
+  key: string,
+  count: number,
+  client = cluster.client(),
+): Promise<void> {
+  for (let at = 0; at < count; at++) await cluster.write(key, "1", client);
+}
 
 /** Writes until the running replicas can send only a snapshot to a member whose log ends at `index`. */
 async function compactBeyond(cluster: Cluster, index: bigint): Promise<void> {
@@ -15,7 +25,7 @@ async function compactBeyond(cluster: Cluster, index: bigint): Promise<void> {
   await eventually(
     "the logs are compacted",
     async () => {
-      for (let at = 0; at < 50; at++) await cluster.write("filler", "1", client);
+      await writeOften(cluster, "filler", 50, client);
       return [...(await cluster.statuses()).values()].every(({ firstIndex }) => firstIndex > index + 1n);
     },
     { timeoutMs: 90_000 },
@@ -29,6 +39,16 @@ function replaceDirectory(replica: ReplicaProcess, from: string): void {
 
 async function termOf(replica: ReplicaProcess): Promise<bigint> {
   return (await replica.status()).header!.term;
+}
+
+/** Returns the term of the leader, which can be higher than asked for. */
+async function raiseTerm(cluster: Cluster, atLeast: bigint): Promise<bigint> {
+  for (;;) {
+    const leader = await cluster.leader();
+    const term = await termOf(leader);
+    if (term >= atLeast) return term;
+    await cluster.transferLeadership(cluster.running.find((replica) => replica !== leader));
+  }
 }
 
 function hasInstalled(replica: ReplicaProcess): boolean {
@@ -52,14 +72,13 @@ async function expectNoRecovery(cluster: Cluster, advice: string): Promise<void>
   expect(ended).toMatchObject({ code: 4, stderr: expect.stringContaining(advice) });
 }
 
-it("a member keeps the writes that two restored disks lack, also when these can send only a snapshot (B2)", {
+it("a member keeps the writes that two restored disks lack, until the original disks are back (B2)", {
   timeout: 240_000,
 }, async () => {
   const cluster = await clusterForTest(3, { settings });
   const intact = await cluster.follower();
   const restored = cluster.replicas.filter((replica) => replica !== intact);
   const stopAll = () => Promise.all(cluster.running.map((replica) => replica.stop()));
-  const start = (replicas: readonly ReplicaProcess[]) => Promise.all(replicas.map((one) => one.start()));
   // With a complete log, a member would rebuild its lost store from that log and need no snapshot.
   await compactBeyond(cluster, 10n);
   await cluster.expectConverged();
@@ -79,14 +98,9 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   }
   await expectNoRecovery(cluster, `${intact.dataDir} has committed entries that are missing in`);
   await start(restored);
-  // Entries of the same term would look alike in both histories.
-  while ((await termOf(await cluster.leader())) <= term) {
-    const leader = await cluster.leader();
-    await cluster.transferLeadership(restored.find((replica) => replica !== leader));
-  }
+  await raiseTerm(cluster, term + 1n);
   // With a shorter log than the intact member, the leader would be the one that ends.
-  const client = cluster.client();
-  for (let at = 0; at < 30; at++) await cluster.write("other", "history", client);
+  await writeOften(cluster, "other", 30);
   await expectNoRecovery(cluster, "differ from those in");
   await start(restored);
 
@@ -100,7 +114,7 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await expectRefusal(intact);
   rmSync(store, { recursive: true, force: true });
   renameSync(`${intact.dataDir}.store`, store);
-  await expectNoRecovery(cluster, "has met a leader that lacked its committed entries");
+  await expectNoRecovery(cluster, "differ from those in");
 
   // With the original disks, it takes snapshots again.
   for (const replica of restored) replaceDirectory(replica, `${replica.dataDir}.original`);
@@ -115,4 +129,59 @@ it("a member keeps the writes that two restored disks lack, also when these can 
   await eventually("it takes a snapshot", () => hasInstalled(intact));
   await cluster.expectConverged();
   expect(await cluster.client().getText("newer")).toBe("kept");
+});
+
+it("a member that has never met the restored disks keeps its writes, whatever term they use and however they send (B2)", {
+  timeout: 240_000,
+}, async () => {
+  const cluster = await clusterForTest(3, { settings });
+  const [intact, ...restored] = cluster.replicas as [ReplicaProcess, ...ReplicaProcess[]];
+  const killAll = () => Promise.all(cluster.running.map((replica) => replica.kill()));
+  await compactBeyond(cluster, 10n);
+  await cluster.expectConverged();
+  await killAll();
+  for (const { dataDir } of restored) cpSync(dataDir, `${dataDir}.old`, { recursive: true });
+  await start(cluster.replicas);
+  await writeOften(cluster, "newer", 10);
+  await cluster.expectConverged();
+  const { lastIndex, header } = await intact.status();
+  await eventually(
+    "its store has the write",
+    async () => (await intact.status()).durableAppliedIndex >= lastIndex,
+  );
+  await killAll();
+
+  /** Deletes the file `ahead`, which would hide whether the member notices the other history the next time. */
+  async function expectFirstRefusal(): Promise<void> {
+    await expectRefusal(intact);
+    rmSync(`${intact.dataDir}/ahead`);
+  }
+
+  async function restoreInTerm(term: bigint): Promise<void> {
+    await eventually(
+      `the restored disks elect a leader in term ${term}`,
+      async () => {
+        await killAll();
+        for (const replica of restored) replaceDirectory(replica, `${replica.dataDir}.old`);
+        await start(restored);
+        return (await raiseTerm(cluster, term)) === term;
+      },
+      { timeoutMs: 90_000 },
+    );
+  }
+
+  // Both histories have the same term at the same indexes, and too few entries for a comparison of their states.
+  await restoreInTerm(header!.term);
+  await writeOften(cluster, "other", 20);
+  await expectFirstRefusal();
+  await compactBeyond(cluster, lastIndex);
+  await expectFirstRefusal();
+  await expectNoRecovery(cluster, "differ from those in");
+
+  // Without its store, the member has only the terms of its log to compare.
+  await restoreInTerm(header!.term);
+  await raiseTerm(cluster, header!.term + 1n);
+  await compactBeyond(cluster, lastIndex);
+  rmSync(`${intact.dataDir}/store`, { recursive: true });
+  await expectFirstRefusal();
 });

@@ -1,3 +1,5 @@
+import type { Landmark } from "./landmarks.ts";
+
 /**
  * The input of `rstore-replica restore`, to which `rstore restore` writes a backup that it has verified. Each frame has
  * a type (1 byte), the kind of a section (1 byte), the length of the data (4 bytes, big-endian), and the data.
@@ -71,6 +73,8 @@ export interface LogHistory {
   readonly commitIndex: number;
   /** The first known index of each term, ascending from the last compacted entry. */
   readonly terms: readonly { readonly index: number; readonly term: number }[];
+  /** Committed entries of the store, which reach further back than the log. */
+  readonly landmarks: readonly Landmark<number>[];
   /** Whether a leader lacked committed entries of this member, and the member has committed nothing since. */
   readonly isAhead: boolean;
 }

@@ -4,12 +4,13 @@ import { DELETE_MAX_KEYS, ENTRY_DELETE_MAX_KEYS, OVERLAY_FREEZE_BYTES } from "..
 import type { FrozenBatch } from "../mvcc/overlay.ts";
 import { type StepTime, startTimer } from "../mvcc/step-budget.ts";
 import { Store } from "../mvcc/store.ts";
-import type { Configuration, Entry, IndexedConfiguration } from "../raft/types.ts";
+import type { Configuration, Entry, IndexedConfiguration, Landmark } from "../raft/types.ts";
 import type { KvReader } from "../storage/kv-backend.types.ts";
 import { appliedKey, decodeStoreMeta, encodeStoreMeta, type StoreMeta } from "../storage/store-meta.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { FIRST_CLUSTER_VERSION, TRANSACTIONS_VERSION } from "./cluster-version.ts";
 import { type CommandBatch, decodeCommandBatch, type StateHash } from "./command.ts";
+import { Landmarks } from "./landmarks.ts";
 import { clusterVersionOf } from "./member-records.ts";
 import { Members } from "./members.ts";
 import type { WriteOperation, WriteResult } from "./operation.ts";
@@ -92,6 +93,7 @@ export class Applier {
   /** The configuration as encoded in its entry, which is also how it is stored. */
   #configurationData: Uint8Array;
   readonly #hashes = new StateHashes();
+  readonly #landmarks: Landmarks;
   readonly #comparedAfter: bigint;
   readonly #comparedFromTerm: () => bigint;
   #frozenIndex: bigint;
@@ -119,6 +121,7 @@ export class Applier {
     this.members = new Members(this.store.overlay, this.#initialConfiguration(meta));
     this.state = new ClusterState(this.store.overlay);
     this.operations = new Operations(this.store, this.state, options.deleteStepMaxKeys);
+    this.#landmarks = new Landmarks(this.store.overlay);
     this.#isProgressSaved = loadUnfinished(this.store.overlay) !== undefined;
   }
 
@@ -163,6 +166,11 @@ export class Applier {
   /** The newest hash that other members can compare. */
   get comparableStateHash(): StateHash | undefined {
     return this.#hashes.newest;
+  }
+
+  /** The landmarks of the latest terms, and the last applied entry. */
+  get landmarks(): readonly Landmark[] {
+    return [...this.#landmarks.all, { index: this.#appliedIndex, term: this.#appliedTerm, timeMs: 0 }];
   }
 
   get overlayBytes(): number {
@@ -212,6 +220,9 @@ export class Applier {
     let configuration: IndexedConfiguration | undefined;
     if (this.#progress === undefined && !this.#isProgressSaved) {
       this.store.mixEntry(index, term, entry.type === "configuration" ? entry.data : NO_BYTES);
+      if (term !== this.#appliedTerm && this.#clusterVersion >= TRANSACTIONS_VERSION) {
+        this.#landmarks.termBegins(entry, this.#appliedTerm);
+      }
     }
     if (entry.type === "configuration") {
       configuration = { index, configuration: this.#decodeConfiguration(entry.data) };
@@ -242,6 +253,7 @@ export class Applier {
     } else {
       this.#compareHash(entry, stateHash);
       this.state.advance(clusterTimeMs);
+      this.#landmarks.command(entry, originTimeMs);
       if (operations.length > 0) this.operations.samples.add(originTimeMs);
     }
     this.operations.begin(progress.results);

@@ -286,6 +286,11 @@ export class RawNode {
     return statusOf(this.#raft);
   }
 
+  /** Leader: whether the member has not yet accepted an append or a snapshot of this term. */
+  awaitsFirstAgreement(member: MemberId): boolean {
+    return this.#raft.tracker.member(member)?.match === 0n;
+  }
+
   get term(): bigint {
     return this.#raft.term;
   }

@@ -15,6 +15,12 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
+/** A committed entry that is remembered after the log was compacted (ADR 28). */
+export interface Landmark extends Pick<Entry, "index" | "term"> {
+  /** When the entry was proposed, in milliseconds since 1970; 0 if it is not known. */
+  readonly timeMs: number;
+}
+
 /**
  * The members of the cluster (ConfState in etcd-io/raft). A configuration is in force as soon as it is appended, and is
  * rolled back when its entry is truncated (Raft dissertation §4.1).
@@ -92,6 +98,8 @@ export interface AppendEntries extends MessageBase {
   readonly previousTerm: bigint;
   readonly entries: readonly Entry[];
   readonly commit: bigint;
+  /** Added and compared by the runtime. The core ignores them. */
+  readonly landmarks?: readonly Landmark[];
 }
 export interface AppendEntriesResponse extends MessageBase {
   readonly type: "AppendEntriesResponse";

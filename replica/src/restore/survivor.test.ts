@@ -95,6 +95,18 @@ test("a recovery keeps entries at the end of the log that the member did not kno
   const survivor = await Survivor.open(path, failed);
   onTestFinished(() => survivor.close());
   expect(survivor.report()).toMatchObject({ lastIndex: Number(index), keys: 1 });
+  // Another disk of the same history may have another entry there.
+  expect(survivor.report().history.landmarks.map((one) => one.index)).not.toContain(Number(index));
+});
+
+test("the report shows that a leader lacked committed entries of the member", async () => {
+  const path = folderForTest();
+  const { directory, close } = await openLoneMember({ path });
+  directory.markAhead(directory.log.lastIndex());
+  await close();
+  const survivor = await Survivor.open(path, failed);
+  onTestFinished(() => survivor.close());
+  expect(survivor.report().history.isAhead).toBe(true);
 });
 
 test("the disk of a removed member is refused, since the cluster went on without it (A7)", async () => {

@@ -127,7 +127,10 @@ export class Survivor {
       if (term !== terms.at(-1)?.term) terms.push({ index: Number(index), term });
     }
     const isAhead = this.#directory.aheadIndex(this.#commitIndex) !== undefined;
-    return { commitIndex: Number(this.#commitIndex), terms, isAhead };
+    const landmarks = this.applier.landmarks
+      .filter(({ index }) => index <= this.#commitIndex)
+      .map(({ index, term, timeMs }) => ({ index: Number(index), term: Number(term), timeMs }));
+    return { commitIndex: Number(this.#commitIndex), terms, landmarks, isAhead };
   }
 
   close(): Promise<void> {

@@ -22,7 +22,7 @@ export class MemberSnapshots {
       source: directory.snapshots,
       log: directory.log,
       logger: log,
-      offer: (offer) => transport.offerSnapshot(offer),
+      offer: (offer) => transport.offerSnapshot({ ...offer, landmarks: member.machine.applier.landmarks }),
       term: () => member.node.term,
       durableApplied: () => member.machine.durableAppliedIndex,
       acknowledged: (peer) => member.progressOf(peer)?.match,
@@ -44,9 +44,13 @@ export class MemberSnapshots {
   offered(offer: SnapshotOffer): void {
     const { directory, failed } = this.#parts;
     const aheadIndex = directory.aheadIndex(this.#member.node.status().commit);
-    // A snapshot does not show that its history differs.
-    if (aheadIndex !== undefined) {
-      failed(new AheadOfLeaderError(aheadIndex));
+    // The mark also holds if the landmarks don't show the difference.
+    const conflict =
+      aheadIndex === undefined
+        ? this.#member.history.conflictWith(offer)
+        : new AheadOfLeaderError(aheadIndex);
+    if (conflict !== undefined) {
+      failed(conflict);
       return;
     }
     this.#member.readiness.snapshotOffered();

@@ -16,6 +16,7 @@ import { ClusterClock } from "./cluster-clock.ts";
 import { ClusterVersion } from "./cluster-version.ts";
 import { CommitWatch } from "./commit-watch.ts";
 import { ElectionWatch } from "./election-watch.ts";
+import { HistoryCheck } from "./history-check.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
 import { MemberJobs } from "./member-jobs.ts";
 import { MemberLog } from "./member-log.ts";
@@ -51,6 +52,7 @@ export class Member {
   readonly readiness: Readiness;
   readonly watches: WatchDesk;
   readonly snapshots: MemberSnapshots;
+  readonly history: HistoryCheck;
   readonly #parts: MemberParts;
   readonly #queue: WriteQueue;
   readonly #waiters: MemberWaiters;
@@ -75,6 +77,7 @@ export class Member {
     this.snapshots = new MemberSnapshots(parts, this);
     const options = raftOptions(this.id, parts);
     this.node = new RawNode(options, this.snapshots.sender.logForCore());
+    this.history = new HistoryCheck({ node: this.node, landmarks: () => this.machine.applier.landmarks });
     const { compactedRevision } = this.machine.store;
     this.#log = new MemberLog(parts.log, { term: this.node.term, compactedRevision });
     this.#queue = new WriteQueue(limits);
@@ -181,8 +184,9 @@ export class Member {
   #loopEffects(): RaftLoopEffects {
     const { transport, directory } = this.#parts;
     return {
-      send: (messages) => transport.send(messages),
+      send: (messages) => transport.send(this.history.withLandmarks(messages)),
       offerSnapshot: (message) => this.snapshots.sender.offer(message),
+      conflictWith: (message) => this.history.conflictWith(message),
       append: (ready) => {
         this.#jobs.appending(ready.entries);
         return directory.log.append(ready);

@@ -121,6 +121,7 @@ export class LoopHarness {
           this.durableWhenSent = this.node.log.durableIndex;
         },
         offerSnapshot: () => {},
+        conflictWith: () => undefined,
         append: (ready) =>
           new Promise((resolve, reject) => {
             const settle = (): void => {

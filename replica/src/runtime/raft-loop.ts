@@ -1,5 +1,13 @@
 import type { RawNode } from "../raft/raw-node.ts";
-import type { Entry, InstallSnapshot, Message, Ready, SnapshotMetadata, SoftState } from "../raft/types.ts";
+import type {
+  AppendEntries,
+  Entry,
+  InstallSnapshot,
+  Message,
+  Ready,
+  SnapshotMetadata,
+  SoftState,
+} from "../raft/types.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import type { LinearizableReads } from "./linearizable-reads.ts";
@@ -11,6 +19,8 @@ import type { WriteQueue } from "./write-queue.ts";
 export interface RaftLoopEffects {
   send(messages: readonly Message[]): void;
   offerSnapshot(message: InstallSnapshot): void;
+  /** The error that ends this member if the leader has another history. The core then does not get the append. */
+  conflictWith(message: AppendEntries): Error | undefined;
   /** Resolves when hard state and entries are durable. Calls are carried out in order. */
   append(ready: Ready): Promise<void>;
   /** Called when a Ready is durable, with the time since its turn. */
@@ -195,7 +205,11 @@ export class RaftLoop {
     this.#tick();
     const messages = this.#messages;
     this.#messages = [];
-    for (const message of messages) node.step(message);
+    for (const message of messages) {
+      const conflict = message.type === "AppendEntries" ? effects.conflictWith(message) : undefined;
+      if (conflict !== undefined) throw conflict;
+      node.step(message);
+    }
     const tasks = this.#tasks;
     this.#tasks = [];
     for (const task of tasks) task();

@@ -1,3 +1,4 @@
+import { contradict } from "@rstore/proto/backup/landmarks";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import { decodeMemberRecords } from "../apply/member-records.ts";
 import type { Logger } from "../log.ts";
@@ -6,6 +7,7 @@ import type { IndexedConfiguration, SnapshotMetadata } from "../raft/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
 import type { PeerAddress, PeerTransport, SnapshotOffer } from "../transport/types.ts";
 import type { Clock } from "./clock.ts";
+import { landmarkAt } from "./history-check.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { PeerDirectory } from "./peer-directory.ts";
 import type { RuntimeMetrics } from "./runtime-metrics.ts";
@@ -99,8 +101,10 @@ export class StoreRecovery {
   offered(offer: SnapshotOffer): void {
     const { directory, minIndex, failed } = this.#parts;
     if (this.#stopped || offer.snapshot.index < minIndex) return;
-    const aheadIndex = directory.aheadIndex(directory.log.durablePosition().commit);
-    // A snapshot would replace the log, which may have the only copy of the marked entries.
+    const { commit } = directory.log.durablePosition();
+    const hasOtherHistory = contradict(landmarkAt(directory.log, commit), offer.landmarks ?? []);
+    const aheadIndex = hasOtherHistory ? commit : directory.aheadIndex(commit);
+    // A snapshot would replace the log, which may have the only copy of these entries.
     if (aheadIndex !== undefined) {
       failed(new AheadOfLeaderError(aheadIndex));
       return;

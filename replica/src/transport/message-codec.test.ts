@@ -62,6 +62,12 @@ const anyEntries = fc
     entries: entries.map((entry, at) => ({ ...entry, index: previousIndex + 1n + BigInt(at) })),
   }));
 
+const anyLandmark = fc.record({ index: anyUint64, term: anyUint64, timeMs: fc.maxSafeNat() });
+const maybeLandmarks = fc.record(
+  { landmarks: fc.array(anyLandmark, { minLength: 1, maxLength: 3 }) },
+  { requiredKeys: [] },
+);
+
 const base = { from: fc.constant(FROM), to: fc.constant(TO), term: anyUint64 };
 const vote = { lastLogIndex: anyUint64, lastLogTerm: anyUint64, transfer: fc.boolean() };
 
@@ -76,8 +82,8 @@ const messageOf: { [Type in Message["type"]]: fc.Arbitrary<Message & { type: Typ
     granted: fc.boolean(),
   }),
   AppendEntries: fc
-    .tuple(fc.record({ ...base, previousTerm: anyUint64, commit: anyUint64 }), anyEntries)
-    .map(([fields, entries]) => ({ type: "AppendEntries", ...fields, ...entries })),
+    .tuple(fc.record({ ...base, previousTerm: anyUint64, commit: anyUint64 }), anyEntries, maybeLandmarks)
+    .map(([fields, entries, landmarks]) => ({ type: "AppendEntries", ...fields, ...entries, ...landmarks })),
   AppendEntriesResponse: fc.record({
     type: fc.constant("AppendEntriesResponse"),
     ...base,
@@ -106,14 +112,16 @@ const messageOf: { [Type in Message["type"]]: fc.Arbitrary<Message & { type: Typ
 };
 
 const anyMessage: fc.Arbitrary<Message> = fc.oneof(...(Object.values(messageOf) as fc.Arbitrary<Message>[]));
-const anyOffer: fc.Arbitrary<SnapshotOffer> = fc.record({
-  ...base,
-  snapshot: anySnapshot,
-  snapshotId: fc.string(),
-  sizeBytes: fc.nat(),
-  checksum: anyBytes,
-  requested: fc.boolean(),
-});
+const anyOffer: fc.Arbitrary<SnapshotOffer> = fc
+  .record({
+    ...base,
+    snapshot: anySnapshot,
+    snapshotId: fc.string(),
+    sizeBytes: fc.nat(),
+    checksum: anyBytes,
+    requested: fc.boolean(),
+  })
+  .chain((offer) => maybeLandmarks.map((landmarks) => ({ ...offer, ...landmarks })));
 const { from, to } = base;
 const anyRequest: fc.Arbitrary<SnapshotRequest> = fc.record({ from, to, minIndex: anyUint64 });
 const anyFrame: fc.Arbitrary<Frame> = fc.record({

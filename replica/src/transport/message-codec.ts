@@ -3,11 +3,12 @@ import {
   type AppendEntries as WireAppendEntries,
   type Entry as WireEntry,
   EntryType as WireEntryType,
+  type Landmark as WireLandmark,
   type SnapshotMetadata as WireSnapshotMetadata,
   type SnapshotOffer as WireSnapshotOffer,
   type SnapshotRequest as WireSnapshotRequest,
 } from "@rstore/proto/rstore/peer/v1/message";
-import type { AppendEntries, Entry, Message, SnapshotMetadata } from "../raft/types.ts";
+import type { AppendEntries, Entry, Landmark, Message, SnapshotMetadata } from "../raft/types.ts";
 import { PeerError } from "./peer-error.ts";
 import type { SnapshotOffer, SnapshotRequest } from "./types.ts";
 
@@ -101,7 +102,19 @@ function encodeAppendEntries(message: AppendEntries, entryData: Uint8Array[]): W
     previousTerm: message.previousTerm,
     entries,
     commit: message.commit,
+    landmarks: encodeLandmarks(message.landmarks),
   };
+}
+
+function encodeLandmarks(landmarks: readonly Landmark[] = []): WireLandmark[] {
+  const $typeName = "rstore.peer.v1.Landmark";
+  return landmarks.map(({ index, term, timeMs }) => ({ $typeName, index, term, timeMs: BigInt(timeMs) }));
+}
+
+/** Returns the field to add to a message. Most appends have none. */
+function decodeLandmarks(wire: readonly WireLandmark[]): { landmarks: Landmark[] } | undefined {
+  if (wire.length === 0) return undefined;
+  return { landmarks: wire.map(({ index, term, timeMs }) => ({ index, term, timeMs: Number(timeMs) })) };
 }
 
 function encodeSnapshotMetadata(snapshot: SnapshotMetadata): WireSnapshotMetadata {
@@ -141,6 +154,7 @@ export function encodeSnapshotOffer(offer: SnapshotOffer): WireSnapshotOffer {
     sizeBytes: BigInt(offer.sizeBytes),
     checksum: offer.checksum,
     requested: offer.requested,
+    landmarks: encodeLandmarks(offer.landmarks),
   };
 }
 
@@ -191,7 +205,18 @@ export function decodeMessage(message: RaftMessage, entryData: EntryDataCursor):
     case "appendEntries": {
       const { previousIndex, previousTerm, commit } = body.value;
       const entries = decodeEntries(body.value, entryData);
-      return { type: "AppendEntries", from, to, term, previousIndex, previousTerm, entries, commit };
+      const landmarks = decodeLandmarks(body.value.landmarks);
+      return {
+        type: "AppendEntries",
+        from,
+        to,
+        term,
+        previousIndex,
+        previousTerm,
+        entries,
+        commit,
+        ...landmarks,
+      };
     }
     case "appendEntriesResult": {
       const { index, rejected, hintIndex, hintTerm } = body.value;
@@ -273,5 +298,6 @@ export function decodeSnapshotOffer(offer: WireSnapshotOffer): SnapshotOffer {
     sizeBytes,
     checksum,
     requested,
+    ...decodeLandmarks(offer.landmarks),
   };
 }

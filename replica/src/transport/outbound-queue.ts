@@ -2,7 +2,7 @@ import type { Message } from "../raft/types.ts";
 import type { Frame } from "./frame-codec.ts";
 import type { SnapshotOffer, SnapshotRequest } from "./types.ts";
 
-/** Estimated memory of a message and of an entry, in addition to the entry's data. */
+/** Estimated memory of a message, and of a landmark or an entry, in addition to the entry's data. */
 const MESSAGE_OVERHEAD_BYTES = 128;
 const ENTRY_OVERHEAD_BYTES = 64;
 
@@ -119,7 +119,7 @@ function repeats(message: Message, earlier: Message | undefined): boolean {
 
 function approximateBytes(message: Message): number {
   if (message.type !== "AppendEntries") return MESSAGE_OVERHEAD_BYTES;
-  let sizeBytes = MESSAGE_OVERHEAD_BYTES;
+  let sizeBytes = MESSAGE_OVERHEAD_BYTES + (message.landmarks?.length ?? 0) * ENTRY_OVERHEAD_BYTES;
   for (const entry of message.entries) sizeBytes += ENTRY_OVERHEAD_BYTES + entry.data.length;
   return sizeBytes;
 }

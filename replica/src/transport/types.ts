@@ -1,5 +1,5 @@
 import type { Counts, MessageKind, PeerStream, QueuedStream } from "../metrics/traffic.ts";
-import type { MemberId, Message, SnapshotMetadata } from "../raft/types.ts";
+import type { Landmark, MemberId, Message, SnapshotMetadata } from "../raft/types.ts";
 
 export interface PeerAddress {
   readonly memberId: MemberId;
@@ -136,6 +136,8 @@ export interface SnapshotOffer {
   readonly checksum: Uint8Array;
   /** Whether it answers a `SnapshotRequest`. Any member may send such an offer, others only the leader of the term. */
   readonly requested: boolean;
+  /** Those of the sender. Version 0.1.0 sends none. */
+  readonly landmarks?: readonly Landmark[];
 }
 
 export interface SnapshotChunk {

@@ -1,3 +1,4 @@
+import { contradict, type Landmark } from "@rstore/proto/backup/landmarks";
 import { chooseSurvivor } from "@rstore/proto/backup/recovery-plan";
 import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 
@@ -36,16 +37,17 @@ export function canElect(disks: readonly SurvivorReport[]): boolean {
 }
 
 function hasOtherHistory(a: SurvivorReport, b: SurvivorReport): boolean {
-  return hasHigherTermEarlier(a, b) || hasHigherTermEarlier(b, a);
+  return contradict(committedLandmarks(a), committedLandmarks(b));
 }
 
-/** Terms never decrease in one history, so committed entries can be compared even if the logs don't overlap. */
-function hasHigherTermEarlier({ history }: SurvivorReport, other: SurvivorReport): boolean {
-  return history.terms.some(({ index, term }) => {
-    const otherIndex = Math.max(index, other.history.terms[0]!.index);
-    const areCommitted = index <= history.commitIndex && otherIndex <= other.history.commitIndex;
-    return areCommitted && term > termAt(other, otherIndex)!;
+/** A store below cluster version 3 has no landmarks. So the first and last committed entry of each term in the log count, too. */
+function committedLandmarks({ history }: SurvivorReport): Landmark<number>[] {
+  const { terms, commitIndex, landmarks } = history;
+  const ofLog = terms.flatMap(({ index: first, term }, at) => {
+    const last = Math.min((terms[at + 1]?.index ?? Number.POSITIVE_INFINITY) - 1, commitIndex);
+    return first > last ? [] : [first, last].map((index) => ({ index, term, timeMs: 0 }));
   });
+  return [...landmarks, ...ofLog];
 }
 
 function lacksCommitted(disk: SurvivorReport, owner: SurvivorReport): boolean {

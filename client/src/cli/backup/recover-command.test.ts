@@ -18,7 +18,7 @@ const survivor = (memberId: string, voters: readonly string[], outgoing?: readon
   lastIndex: 10,
   revision: 5,
   keys: 3,
-  history: { commitIndex: 10, terms: [{ index: 0, term: 2 }], isAhead: false },
+  history: { commitIndex: 10, terms: [{ index: 0, term: 2 }], landmarks: [], isAhead: false },
 });
 
 const three = ["a", "b", "c"];
@@ -35,7 +35,7 @@ function disk(
   const entries = [...log].map((term, at) => ({ index: at + 1, term: Number(term) }));
   const terms = entries.filter((_, at) => log[at] !== "-" && log[at] !== log[at - 1]);
   const end = { lastIndex: log.length, lastTerm: Number(log.at(-1)) };
-  return { ...survivor(memberId, voters), ...end, history: { commitIndex, terms, isAhead } };
+  return { ...survivor(memberId, voters), ...end, history: { commitIndex, terms, landmarks: [], isAhead } };
 }
 
 test("members with a majority are started, not recovered", () => {

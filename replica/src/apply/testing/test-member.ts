@@ -14,6 +14,7 @@ export class TestMember {
   applier: Applier;
   readonly #stepTime: StepTime | undefined;
   readonly #log: Entry[] = [];
+  #term = 1n;
 
   constructor(stepTime?: StepTime) {
     this.#stepTime = stepTime;
@@ -37,7 +38,7 @@ export class TestMember {
   }
 
   #append(entry: Pick<Entry, "type" | "data">): Entry {
-    const appended = { ...entry, index: BigInt(this.#log.length + 1), term: 1n };
+    const appended = { ...entry, index: BigInt(this.#log.length + 1), term: this.#term };
     this.#log.push(appended);
     return appended;
   }
@@ -50,6 +51,12 @@ export class TestMember {
   apply(operation: WriteOperation, clusterTimeMs = 0): WriteResult {
     const [applied] = this.applier.apply([this.propose([operation], clusterTimeMs)]);
     return applied!.results[0]!;
+  }
+
+  /** Applies the empty entry of a new leader. */
+  beginTerm(): void {
+    this.#term += 1n;
+    this.applier.apply([this.#append({ type: "normal", data: NO_BYTES })]);
   }
 
   flush(): void {

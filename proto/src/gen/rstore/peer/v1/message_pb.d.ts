@@ -283,6 +283,13 @@ export declare type AppendEntries = Message<"rstore.peer.v1.AppendEntries"> & {
    * @generated from field: uint64 commit = 4;
    */
   commit: bigint;
+
+  /**
+   * Sent until the follower has accepted an append of this leader. Replicas of 0.1.0 ignore them.
+   *
+   * @generated from field: repeated rstore.peer.v1.Landmark landmarks = 5;
+   */
+  landmarks: Landmark[];
 };
 
 /**
@@ -290,6 +297,36 @@ export declare type AppendEntries = Message<"rstore.peer.v1.AppendEntries"> & {
  * Use `create(AppendEntriesSchema)` to create a new message.
  */
 export declare const AppendEntriesSchema: GenMessage<AppendEntries>;
+
+/**
+ * Landmark is a committed entry of the sender. The recipient compares it with its own committed entries.
+ *
+ * @generated from message rstore.peer.v1.Landmark
+ */
+export declare type Landmark = Message<"rstore.peer.v1.Landmark"> & {
+  /**
+   * @generated from field: uint64 index = 1;
+   */
+  index: bigint;
+
+  /**
+   * @generated from field: uint64 term = 2;
+   */
+  term: bigint;
+
+  /**
+   * When the entry was proposed, in milliseconds since 1970; 0 if it is not known.
+   *
+   * @generated from field: uint64 time_ms = 3;
+   */
+  timeMs: bigint;
+};
+
+/**
+ * Describes the message rstore.peer.v1.Landmark.
+ * Use `create(LandmarkSchema)` to create a new message.
+ */
+export declare const LandmarkSchema: GenMessage<Landmark>;
 
 /**
  * @generated from message rstore.peer.v1.AppendEntriesResult
@@ -578,6 +615,13 @@ export declare type SnapshotOffer = Message<"rstore.peer.v1.SnapshotOffer"> & {
    * @generated from field: bool requested = 8;
    */
   requested: boolean;
+
+  /**
+   * Replicas of 0.1.0 ignore them.
+   *
+   * @generated from field: repeated rstore.peer.v1.Landmark landmarks = 9;
+   */
+  landmarks: Landmark[];
 };
 
 /**

@@ -1,0 +1,26 @@
+/** A committed entry by which two histories of one cluster can be compared after their logs were compacted. */
+export interface Landmark<Position extends number | bigint> {
+  readonly index: Position;
+  readonly term: Position;
+  /** When the entry was proposed, in milliseconds since 1970; 0 if it is not known. */
+  readonly timeMs: number;
+}
+
+/**
+ * Whether the two lists can't be from the same history, as after old copies of disks have elected a leader (B2). In one history
+ * an index has one entry, and terms never decrease. The lists may have gaps and any order.
+ */
+export function contradict<Position extends number | bigint>(
+  some: readonly Landmark<Position>[],
+  others: readonly Landmark<Position>[],
+): boolean {
+  return some.some((one) =>
+    others.some((other) => {
+      if (one.index < other.index) return one.term > other.term;
+      if (one.index > other.index) return one.term < other.term;
+      return (
+        one.term !== other.term || (one.timeMs !== 0 && other.timeMs !== 0 && one.timeMs !== other.timeMs)
+      );
+    }),
+  );
+}
