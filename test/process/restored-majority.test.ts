@@ -51,16 +51,16 @@ async function raiseTerm(cluster: Cluster, atLeast: bigint): Promise<bigint> {
   }
 }
 
-function hasInstalled(replica: ReplicaProcess): boolean {
-  return /snapshot\.installed|store\.recovered/.test(replica.log());
+function hasFetched(replica: ReplicaProcess): boolean {
+  return replica.log().includes('"snapshot.fetch"');
 }
 
 async function expectRefusal(replica: ReplicaProcess): Promise<void> {
   replica.spawn();
-  await eventually("it ends, or takes a snapshot", () => !replica.isRunning || hasInstalled(replica), {
+  await eventually("it ends, or takes a snapshot", () => !replica.isRunning || hasFetched(replica), {
     timeoutMs: 60_000,
   });
-  expect(hasInstalled(replica)).toBe(false);
+  expect(hasFetched(replica)).toBe(false);
   expect(await replica.exit).toMatchObject({ code: diverged });
   expect(replica.crashes.pop()).toContain("this member has them");
 }
@@ -126,7 +126,7 @@ it("a member keeps the writes that two restored disks lack, until the original d
   await intact.stop();
   await compactBeyond(cluster, lastIndex + 10n);
   await intact.start();
-  await eventually("it takes a snapshot", () => hasInstalled(intact));
+  await eventually("it takes a snapshot", () => hasFetched(intact));
   await cluster.expectConverged();
   expect(await cluster.client().getText("newer")).toBe("kept");
 });

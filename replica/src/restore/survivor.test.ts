@@ -101,9 +101,10 @@ test("a recovery keeps entries at the end of the log that the member did not kno
 
 test("the report shows that a leader lacked committed entries of the member", async () => {
   const path = folderForTest();
-  const { directory, close } = await openLoneMember({ path });
+  await (await openLoneMember({ path })).close();
+  const directory = await openDataDirectory(path, { randomBytes, decodeConfiguration, onFatal: failed });
   directory.markAhead(directory.log.lastIndex());
-  await close();
+  await directory.close();
   const survivor = await Survivor.open(path, failed);
   onTestFinished(() => survivor.close());
   expect(survivor.report().history.isAhead).toBe(true);
