@@ -150,6 +150,26 @@ describe("the built package", { timeout: 120_000 }, () => {
     expect(await compile({ "plain.ts": load }, ...withLib("es2022,dom"))).toBe("");
   });
 
+  // `tsc --init` sets exactOptionalPropertyTypes.
+  it("has types that allow undefined for an option, except for a condition or the keys of a call", async () => {
+    const text = `
+      import type * as rstore from "@rstore/client";
+      type Strict<T> = { [K in keyof T]-?: {} extends Pick<T, K> ? (Record<K, undefined> extends Pick<T, K> ? never : K) : never }[keyof T];
+      type Options =
+        | rstore.ClientOptions | rstore.TlsOptions | rstore.PutOptions | rstore.DeleteOptions | rstore.RangePagesOptions
+        | rstore.DeletePagesOptions | rstore.ScanOptions | rstore.WatchOptions | rstore.TransactOptions | rstore.LeaseOptions
+        | rstore.LockOptions | rstore.ElectionOptions | rstore.CacheOptions | rstore.TxnPut | rstore.Txn
+        | NonNullable<Parameters<rstore.Client["status" | "hash" | "listMembers"] | rstore.Queue["length"]>[0]>
+        | NonNullable<Parameters<rstore.Transaction["put" | "putJson"] | typeof rstore.leaders>[2]>;
+      type AllStrict<T> = T extends unknown ? Strict<T> : never;
+      export const strict: Record<AllStrict<Options>, true> = {
+        expectedModRevision: true, compares: true, key: true, prefix: true, rangeEnd: true, toEnd: true, value: true,
+      };`;
+    expect(await compile({ "exact.ts": text }, "--module", "nodenext", "--exactOptionalPropertyTypes")).toBe(
+      "",
+    );
+  });
+
   it("has a browser bundle without modules of Node.js", async () => {
     writeFileSync(join(project, "page.js"), 'export { Client } from "@rstore/client";');
     const options = { absWorkingDir: project, bundle: true, write: false, outfile: "out.js" } as const;

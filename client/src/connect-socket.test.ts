@@ -93,14 +93,18 @@ describe("a client over TLS", () => {
     await expect.poll(async () => (await failure(client.put("a", "1"))).message).toMatch(expected);
   });
 
-  test("names a server without the final dot of its host, which servers in Go refuse (RFC 6066 §3)", async () => {
+  test.each([
+    ["without the final dot of its host, which servers in Go refuse (RFC 6066 §3)", {}],
+    ["by its host if the option servername is undefined", { servername: undefined }],
+  ])("names a server %s", async (_how, more) => {
     const lookup = vi.spyOn(dns, "lookup").mockImplementation((...args: unknown[]) => {
       process.nextTick(args.at(-1) as () => void, null, [{ address: "127.0.0.1", family: 4 }]);
     });
     ends.push(() => lookup.mockRestore());
     const { cert, key } = await authority.issue("server", { hosts: ["store.example"] });
     const server = createServer({ cert, key });
-    const socket = connectSocket(`https://store.example.:${await portOf(server)}`, { ca: authority.cert });
+    const options = { ca: authority.cert, ...more };
+    const socket = connectSocket(`https://store.example.:${await portOf(server)}`, options);
     ends.push(() => socket.destroy());
     const [[accepted]] = await Promise.all([once(server, "secureConnection"), once(socket, "secureConnect")]);
     expect([lookup.mock.lastCall?.[0], accepted.servername]).toEqual(["store.example.", "store.example"]);

@@ -16,10 +16,10 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const socket = isPlain
     ? net.connect(place)
     : connectTls({
-        servername: serverNameOf(host),
         // Node.js accepts any Uint8Array, but its types allow only Buffers.
         ...(options as tls.ConnectionOptions),
         ...place,
+        servername: options?.servername ?? serverNameOf(host),
         ALPNProtocols: ["h2"],
       });
   return socket.setNoDelay();

@@ -87,7 +87,7 @@ export class MembershipClient {
     const answer = await this.#call(
       MembershipService.method.changeMembership,
       { expectedConfigurationIndex, members },
-      { timeoutMs: changeTimeoutMs, ...options, isRetried: false },
+      { ...options, timeoutMs: options.timeoutMs ?? changeTimeoutMs, isRetried: false },
       true,
     );
     return answer.configurationIndex;
@@ -145,8 +145,8 @@ export class MembershipClient {
     write: boolean,
   ): Promise<MessageShape<O>> {
     return callUnary(this.#endpoints, method, request, {
-      timeoutMs: this.#timeoutMs,
       ...options,
+      timeoutMs: options.timeoutMs ?? this.#timeoutMs,
       write,
       unknownAdvice: "it may still be done: look at the members before you repeat it",
       pick: this.#pick,

@@ -30,7 +30,8 @@ export function connectFor({ auth }: Pick<ClientOptions, "auth">, connect: Conne
   return auth === undefined ? checked : connectAs(auth, checked);
 }
 
-type ListOptions = CallOptions & Pick<ReadOptions, "consistency"> & { readonly endpoint?: string };
+type ListOptions = CallOptions &
+  Pick<ReadOptions, "consistency"> & { readonly endpoint?: string | undefined };
 
 /** The methods of a client that do not depend on its environment. */
 export class StoreClient extends Keyspace {
@@ -69,7 +70,9 @@ export class StoreClient extends Keyspace {
   }
 
   /** The state of the replica at `endpoint`, or of any replica. */
-  async status(options: CallOptions & { readonly endpoint?: string } = {}): Promise<ReplicaStatus> {
+  async status(
+    options: CallOptions & { readonly endpoint?: string | undefined } = {},
+  ): Promise<ReplicaStatus> {
     refuseNullOptions(options, "status");
     const response = await this.calls.unary(
       MaintenanceService.method.status,
@@ -84,7 +87,10 @@ export class StoreClient extends Keyspace {
    * compacted revision.
    */
   async hash(
-    options: CallOptions & { readonly endpoint?: string; readonly revision?: bigint } = {},
+    options: CallOptions & {
+      readonly endpoint?: string | undefined;
+      readonly revision?: bigint | undefined;
+    } = {},
   ): Promise<HashResult> {
     refuseNullOptions(options, "hash");
     const response = await this.calls.unary(

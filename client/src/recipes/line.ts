@@ -16,9 +16,9 @@ import { whileHeld } from "./while-held.ts";
 
 export interface TurnOptions {
   /** The turn ends if the cluster has not heard from this process for this time. 10 s by default. */
-  readonly ttlMs?: number;
+  readonly ttlMs?: number | undefined;
   /** Stops waiting for the turn, and also aborts the signal of the task. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface LockOptions extends TurnOptions {
@@ -26,7 +26,7 @@ export interface LockOptions extends TurnOptions {
    * Fail with the reason "deadline-exceeded" if the turn has not come after this time. The task may take longer. With 0,
    * fail only if another client is first in the line.
    */
-  readonly waitMs?: number;
+  readonly waitMs?: number | undefined;
 }
 
 interface TurnParts extends Pick<Turn, "token" | "signal"> {
