@@ -170,6 +170,28 @@ describe("the built package", { timeout: 120_000 }, () => {
     );
   });
 
+  it.each([
+    ["has extended Object.prototype", "Object.prototype.describe = function () {};"],
+    [
+      "has frozen the built-in prototypes",
+      "for (const type of [Object, Error, Object.getPrototypeOf(async function* () {})]) Object.freeze(type.prototype);",
+    ],
+  ])("works in a program that %s", async (_how, before) => {
+    const text = `
+      import { Client } from "@rstore/client";
+      ${before}
+      const client = new Client({ endpoints: [process.argv[2]], discover: false });
+      await client.put("a", "1");
+      const reasonOf = (call) => call.catch(({ reason }) => reason);
+      console.log(await client.getText("a"), await reasonOf(client.put("a", "2", { expectedModRevision: 0n })));
+      console.log(await reasonOf(client.put("a", "2", Object.create({ ttl: 1 }))));
+      client.close();
+      console.log(await reasonOf(client.watch({ key: "a" }).changes().next()));`;
+    writeFileSync(join(project, "prototypes.js"), text);
+    const { stdout } = await run(process.execPath, "prototypes.js", fake.url);
+    expect(stdout).toBe("1 compare-failed\ninvalid-argument\nclosed\n");
+  });
+
   it("has a browser bundle without modules of Node.js", async () => {
     writeFileSync(join(project, "page.js"), 'export { Client } from "@rstore/client";');
     const options = { absWorkingDir: project, bundle: true, write: false, outfile: "out.js" } as const;

@@ -14,6 +14,7 @@ export class AttemptError extends Error {
   readonly facts: ErrorFacts;
   /** The endpoint did not work at all, so another one should be tried. */
   readonly endpointFailed: boolean;
+  override name = "AttemptError";
 
   constructor(
     reason: Reason,
@@ -21,7 +22,6 @@ export class AttemptError extends Error {
     options: { applied: "no" | "maybe"; facts?: ErrorFacts; endpointFailed?: boolean; cause?: unknown },
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.name = "AttemptError";
     this.reason = reason;
     this.applied = options.applied;
     this.facts = options.facts ?? {};

@@ -35,6 +35,8 @@ export class RstoreError extends Error {
   readonly reason: Reason;
   readonly outcome: Outcome;
   readonly facts: ErrorFacts;
+  // A field, because an assignment throws if a program has frozen Error.prototype.
+  override name = "RstoreError";
 
   constructor(
     reason: Reason,
@@ -42,7 +44,6 @@ export class RstoreError extends Error {
     options: { outcome?: Outcome; facts?: ErrorFacts; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
-    this.name = "RstoreError";
     this.reason = reason;
     this.outcome = options.outcome ?? "not-applied";
     this.facts = options.facts ?? {};

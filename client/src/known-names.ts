@@ -139,6 +139,8 @@ function check(given: object, known: Readonly<Record<string, true>>, what: strin
   for (const name in given) {
     if (known[name] === true || ignored.includes(name)) continue;
     if ((given as Record<string, unknown>)[name] === undefined) continue;
+    // A program may have added a method to all objects.
+    if (name in Object.prototype && !Object.hasOwn(given, name)) continue;
     throw invalidField(name, `is not known in ${what}: use ${namesOf(known)}`);
   }
   signalField((given as CallOptions).signal);

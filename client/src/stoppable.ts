@@ -25,9 +25,11 @@ export function stoppable<T>(
     if (!stopping.signal.aborted || error !== stopping.signal.reason) throw error;
     return { done: true, value: undefined };
   };
-  return Object.assign(generator, {
+  const methods = {
     next: () => next().catch(endIfStopped),
     return: stopFirst(generator.return),
     throw: stopFirst(generator.throw),
-  });
+  };
+  // An assignment throws if a program has frozen the prototype of generators.
+  return Object.defineProperties(generator, Object.getOwnPropertyDescriptors(methods));
 }

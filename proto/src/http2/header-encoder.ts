@@ -19,7 +19,7 @@ export function encodeHeaders(
 ): Buffer {
   // A string with one character per byte.
   let block = "";
-  for (const name in fields) {
+  for (const name of Object.keys(fields)) {
     const value = fields[name];
     if (value === undefined) continue;
     if (typeof value === "object") for (const one of value) block += encodeField(name, one);

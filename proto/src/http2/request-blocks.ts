@@ -40,7 +40,7 @@ export class RequestBlocks {
     let block = this.#beginning(path);
     if (this.#isTableSizeDue) block = ` ${block}`;
     this.#isTableSizeDue = false;
-    for (const name in own) {
+    for (const name of Object.keys(own)) {
       const value = own[name];
       if (value !== undefined) block += encodeField(name, value);
     }
@@ -52,7 +52,7 @@ export class RequestBlocks {
     if (known?.kept === this.#kept.size) return known.text;
     const keptBefore = this.#kept.size;
     let text = this.#encode(":path", path);
-    for (const name in this.#fields) text += this.#encode(name, this.#fields[name]!);
+    for (const [name, value] of Object.entries(this.#fields)) text += this.#encode(name, value);
     if (this.#kept.size === keptBefore) this.#beginnings.set(path, { text, kept: keptBefore });
     return text;
   }

@@ -25,10 +25,10 @@ export type ErrorName = keyof typeof errorCodes;
 /** An error that ends the connection (RFC 9113 §5.4.1). */
 export class Http2Error extends Error {
   readonly code: ErrorName;
+  override name = "Http2Error";
 
   constructor(code: ErrorName, message: string) {
     super(message);
-    this.name = "Http2Error";
     this.code = code;
   }
 }
