@@ -17,6 +17,9 @@ const DEADLINE_TOLERANCE_MS = 1500;
 
 /** The true state at the time of the operator's observation, used to judge its actions. */
 export interface Basis {
+  /** The start of the observation. */
+  readonly sinceUs: number;
+  /** The end of the observation. */
   readonly atUs: number;
   readonly input: Pick<PlanInput, "spec" | "slots">;
   /** Voters that had been down for so long that the operator must have known it. */
@@ -58,6 +61,7 @@ export class DisruptionRules {
     const tookUs = cluster.world.nowUs - sinceUs;
     const voters = halvesOf(this.#configuration()).flat();
     return {
+      sinceUs,
       atUs: cluster.world.nowUs,
       input,
       dead: new Set(voters.filter((id) => truth.isDead(id, this.#doubtUs))),
@@ -152,7 +156,8 @@ export class DisruptionRules {
     }
   }
 
-  stopping(from: number, { atUs, input }: Basis): void {
+  stopping(from: number, basis: Basis): void {
+    const { atUs, input } = basis;
     const { platform, truth } = this.#parts;
     const { known } = truth;
     if (known === undefined || input.slots.every(({ index, kept }) => index < from || !kept)) return;
@@ -164,7 +169,7 @@ export class DisruptionRules {
         ({ voters, outgoing, learners }) =>
           voters.includes(id) || outgoing.includes(id) || learners.includes(id),
       );
-      if (isMember)
+      if (isMember && !this.#isLateLearner(id, basis))
         this.#fail("takes-member-away", `${place.slot.name} is a member, and its process is stopped`);
     }
   }
@@ -184,7 +189,7 @@ export class DisruptionRules {
     };
     const seen = basis.input.slots.find(({ index }) => index === slot.index);
     const isNodeLost = seen?.node.state !== "ok" || (pod?.node ?? claim?.boundTo)?.isOk === false;
-    if (isLearner && !isVoter) fail("it is a learner");
+    if (isLearner && !isVoter && !this.#isLateLearner(id, basis)) fail("it is a learner");
     if (!isVoter) {
       const { whenScaled } = basis.input.spec;
       const isAsked = whenScaled === "Delete" || !truth.everVoters.has(id) || losses.isLost(id);
@@ -208,6 +213,15 @@ export class DisruptionRules {
       }
     }
     this.#mayTakeDown(id, place, basis);
+  }
+
+  /**
+   * Whether the learner was added after the operator began to observe. Requests for learners are not latched, so a
+   * late one can arrive between the latch of another step and its effect. That step may end the learner: the latch
+   * keeps it from getting a vote (ADR 8).
+   */
+  #isLateLearner(id: MemberId, { sinceUs }: Basis): boolean {
+    return this.#parts.truth.isLearnerAddedSince(id, sinceUs);
   }
 
   #deadlineMs({ input }: Basis): number {

@@ -26,6 +26,7 @@ export class Truth {
   readonly #cluster: SimCluster;
   readonly #lastAliveUs = new Map<MemberId, number>();
   readonly #aliveSinceUs = new Map<MemberId, number>();
+  readonly #learnerSinceUs = new Map<MemberId, number>();
   readonly #clusterIds = new Set<bigint>();
   #highestCommit = 0n;
 
@@ -57,6 +58,7 @@ export class Truth {
     const isSettled = status.configurationCommitted && !status.joint;
     this.known = { index, configuration, committed, isSettled, leader: status.id };
     for (const id of halvesOf(committed).flat()) this.everVoters.add(id);
+    this.#lookAtLearners([...configuration.learners, ...committed.learners]);
     for (const { id, match, recentActive } of status.members) {
       const isAlive =
         id === status.id || (recentActive && match + LAG_MAX >= status.commit && this.#runs(id));
@@ -79,6 +81,13 @@ export class Truth {
     return since !== undefined && this.#cluster.world.nowUs - since >= forUs;
   }
 
+  /** Whether it is a learner that was added at this time or later, and has had no vote. */
+  isLearnerAddedSince(id: MemberId, sinceUs: number): boolean {
+    const addedUs = this.#learnerSinceUs.get(id);
+    const hasVote = this.everVoters.has(id) || this.known?.configuration.voters.includes(id) === true;
+    return addedUs !== undefined && addedUs >= sinceUs && !hasVote;
+  }
+
   /** The slot of its disk. */
   slotOf(id: MemberId): Slot | undefined {
     return this.#cluster.slots.find(({ disk }) => disk.durableLog()?.memberId === id);
@@ -86,6 +95,12 @@ export class Truth {
 
   #runs(id: MemberId): boolean {
     return this.#cluster.slots.some(({ member, life }) => member?.id === id && life?.isPaused === false);
+  }
+
+  #lookAtLearners(learners: readonly MemberId[]): void {
+    const since = this.#learnerSinceUs;
+    for (const id of since.keys()) if (!learners.includes(id)) since.delete(id);
+    for (const id of learners) if (!since.has(id)) since.set(id, this.#cluster.world.nowUs);
   }
 
   /** Whether an entry was committed since the last look. */
