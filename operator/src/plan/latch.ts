@@ -6,7 +6,7 @@ import type { Proposal } from "./outcome.ts";
 import { canLose } from "./quorum-guard.ts";
 import { restartOfReplaced } from "./replace.ts";
 import { type Step, sameIds } from "./step.ts";
-import { reportedId, type View } from "./view.ts";
+import { hasLastingCopy, reportedId, type View } from "./view.ts";
 
 /**
  * If a latched step has had no effect this long after its last attempt, it will never have one: a platform starts a
@@ -91,6 +91,11 @@ function resolveClaim(view: View, change: Change, proposal: Proposal | undefined
 function finishDeletion(view: View, slot: Slot, change: Change): readonly Step[] {
   const { replica } = slot;
   if (replica === undefined) return [];
+  const learner = view.learners.find(({ id }) => id === reportedId(slot));
+  // A late request has added the learner. Its copy may be the last one that can be saved.
+  if (learner !== undefined && !hasLastingCopy(view)) {
+    return [clear(`learner ${learner.id} runs in slot ${slot.index}, and no voter has a lasting volume`)];
+  }
   const voter = view.voterAt(slot.index);
   if (voter === undefined) return [restartOfReplaced(slot, replica.uid, change.reason)];
   if (reportedId(slot) === voter.id) {

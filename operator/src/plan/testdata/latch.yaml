@@ -285,6 +285,51 @@ steps:
 conditions:
   Progressing: "True ScalingOut: scale out from 1 to 2 replicas; promote to voters: b (slot 1); the next step waits for the effect of the last one: as latched"
 ---
+title: "a late request has added a learner on a claim whose deletion is latched: the deletion is not repeated"
+given:
+  spec: { replicas: 1, whenScaled: Delete }
+  status: { change: { kind: DeleteClaim, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", slot: 1, uid: claim-1 } }
+  configuration: { index: 11, voters: a, learners: b, dead: b }
+  slots: [ { says: member a }, { replica: none } ]
+steps:
+  - "startSlot 1 # the slot needs a replica"
+conditions:
+  Progressing: "True ChangingMembers: remove learners that are lost or not wanted: b (slot 1); replicas are being started"
+---
+title: "a learner on a claim whose deletion is latched is wanted again: it gets no vote while a request may be on its way"
+given:
+  spec: { replicas: 2, whenScaled: Delete }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: DeleteClaim, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", slot: 1, uid: claim-1 } }
+  budget: { minAvailable: 2, voters: [ 0, 1 ] }
+  configuration: { index: 11, voters: a, learners: b }
+steps: []
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; promote to voters: b (slot 1); the next step waits for the effect of the last one: as latched"
+---
+title: "a late request has deleted the claim of a learner that is wanted again: its process is ended, and it gets no vote"
+given:
+  spec: { replicas: 2, whenScaled: Delete }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: DeleteClaim, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", slot: 1, uid: claim-1 } }
+  configuration: { index: 11, voters: a, learners: b }
+  slots: [ { says: member a }, { says: member b, claim: deleting } ]
+steps:
+  - "restartSlot 1 pod-1 delete # as latched"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; the claim or the files of the new member in slot 1 were deleted: its pod is restarted before it gets a vote"
+---
+title: "a late request has deleted the claim of a learner, and somebody that of the only voter: the learner keeps its process"
+given:
+  spec: { replicas: 2, whenScaled: Delete }
+  status: { scaleOut: { generation: 1, target: 2, from: 1, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] }, change: { kind: DeleteClaim, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", slot: 1, uid: claim-1 } }
+  configuration: { index: 11, voters: a, learners: b }
+  slots: [ { says: member a, claim: deleting }, { says: member b, claim: deleting } ]
+steps:
+  - "setBudget 2 of 0 1 # evictions must leave 2 of the voters in slots 0, 1"
+  - "clearLatch # learner b runs in slot 1, and no voter has a lasting volume"
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 2 replicas; promote to voters: b (slot 1)"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
+---
 title: "no process is kept any more: the latch of the stop is cleared"
 given:
   spec: { replicas: 1 }
