@@ -6,10 +6,16 @@ import type { WatchStream } from "../runtime/replica-api.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
 import { GuardedWatches } from "./guarded-watches.ts";
 
-test("a stream goes on when its caller loses the right to a range whose watch has ended", async () => {
+const range = (key: string) => ({ start: Buffer.from(key), end: undefined });
+
+function target(id: number, key: string) {
+  return { id, range: range(key), previous: false, puts: true, deletes: true, start: undefined };
+}
+
+/** Watches of these keys, by a user who may read `a` and `b`. After `outputs`, the stream reports progress. */
+function watching(keys: readonly string[], { outputs = [] as WatchOutput[], add = () => {} } = {}) {
   const member = new TestMember();
   const change = (one: AccessChange) => member.apply({ type: "access", change: one, caller: REPLICA });
-  const range = (key: string) => ({ start: Buffer.from(key), end: undefined });
   change({ action: "add-user", user: "root", password: "" });
   change({ action: "grant-role", user: "root", role: "root" });
   change({ action: "add-user", user: "ann", password: "" });
@@ -20,21 +26,57 @@ test("a stream goes on when its caller loses the right to a range whose watch ha
   }
   change({ action: "enable", tokenKey: Buffer.alloc(32) });
   const rules = member.applier.operations.access;
-  const outputs: WatchOutput[] = [
-    { type: "compacted", id: 0, keptFrom: 9 },
-    { type: "progress", revision: 9 },
-  ];
   const stream = {
-    next: async () => outputs.shift(),
+    next: async () => outputs.shift() ?? { type: "progress", revision: 9 },
+    add,
+    cancel: () => true,
     close: () => {},
   } as Partial<WatchStream> as WatchStream;
-  const watch = { previous: false, puts: true, deletes: true, start: undefined };
-  const targets = ["a", "b"].map((key, id) => ({ ...watch, id, range: range(key) }));
+  const targets = keys.map((key, id) => target(id, key));
   const caller = { user: "ann", permissionsRevision: rules.revision };
   const watches = new GuardedWatches(() => stream, targets, { rules: () => rules, caller, noted: undefined });
-  await watches.next();
-  change({ action: "revoke-keys", role: "reader", range: range("a") });
+  const revoke = (key: string) => change({ action: "revoke-keys", role: "reader", range: range(key) });
+  return { watches, revoke };
+}
+
+/** The stream goes on without the right to `a`, and ends without the right to `b`. */
+async function expectToNeedOnlyB({ watches, revoke }: ReturnType<typeof watching>): Promise<void> {
+  revoke("a");
   expect(await watches.next()).toMatchObject({ type: "progress" });
-  change({ action: "revoke-keys", role: "reader", range: range("b") });
+  revoke("b");
   await expect(watches.next()).rejects.toMatchObject({ reason: "not-ready" });
+}
+
+function refuse(): void {
+  throw new Error("the watch is refused");
+}
+
+test("a stream goes on when its caller loses the right to a range whose watch has ended", async () => {
+  const stream = watching(["a", "b"], { outputs: [{ type: "compacted", id: 0, keptFrom: 9 }] });
+  await stream.watches.next();
+  await expectToNeedOnlyB(stream);
+});
+
+test("a stream goes on when its caller loses the right to a range whose watch was cancelled", async () => {
+  const stream = watching(["a", "b"]);
+  stream.watches.cancel(0);
+  await expectToNeedOnlyB(stream);
+});
+
+test("a stream goes on when its caller loses the right to a range whose watch could not be added", async () => {
+  const stream = watching(["b"], { add: refuse });
+  expect(() => stream.watches.add(target(1, "a"))).toThrow("the watch is refused");
+  await expectToNeedOnlyB(stream);
+});
+
+test("a watch that is refused for its id does not replace the range of the watch that has this id", async () => {
+  const stream = watching(["b"], { add: refuse });
+  expect(() => stream.watches.add(target(0, "a"))).toThrow("the watch is refused");
+  await expectToNeedOnlyB(stream);
+});
+
+test("a stream ends when its caller loses the right to the range of a watch that was added later", async () => {
+  const stream = watching([]);
+  stream.watches.add(target(0, "b"));
+  await expectToNeedOnlyB(stream);
 });

@@ -24,6 +24,17 @@ it("a token that is still in base64 is refused for its form, and not as an ended
   });
 });
 
+it("the cache of verified tokens drops the oldest at its limit, and that token is verified again", async () => {
+  const rules = { tokenKey: Buffer.alloc(32) } as unknown as AccessState;
+  const tokens = new Tokens(2);
+  const logins = await Promise.all(["a", "b", "c"].map((user) => tokens.create(user, 1, rules.tokenKey)));
+  const cached = () => logins.flatMap(({ token }) => tokens.known(token, rules)?.user ?? []);
+  for (const { token } of logins) await tokens.verify(token, rules);
+  expect(cached()).toEqual(["b", "c"]);
+  await tokens.verify(logins[0]!.token, rules);
+  expect(cached()).toEqual(["a", "c"]);
+});
+
 type KeyPair = Record<"publicKey" | "privateKey", KeyObject>;
 
 const newPair = (): KeyPair => generateKeyPairSync("ec", { namedCurve: "P-256" });

@@ -47,6 +47,11 @@ export class Tokens {
   /** By token, the oldest first. */
   readonly #verified = new Map<string, VerifiedToken>();
   readonly #keySets = new WeakMap<Issuer, KeySet>();
+  readonly #verifiedMax: number;
+
+  constructor(verifiedMax = VERIFIED_MAX) {
+    this.#verifiedMax = verifiedMax;
+  }
 
   async create(user: string, sinceRevision: number, key: Uint8Array): Promise<Login> {
     const token = await new SignJWT({ since: sinceRevision })
@@ -75,7 +80,7 @@ export class Tokens {
   async verify(token: string, rules: AccessState): Promise<VerifiedToken> {
     const verified = await this.#verify(token, rules);
     this.#verified.set(token, verified);
-    if (this.#verified.size > VERIFIED_MAX) this.#verified.delete(this.#verified.keys().next().value!);
+    if (this.#verified.size > this.#verifiedMax) this.#verified.delete(this.#verified.keys().next().value!);
     return verified;
   }
 
