@@ -3,7 +3,14 @@ import { formatPlan, readPlan } from "../plan/plan-file.ts";
 import type { RunPlan } from "../plan/types.ts";
 import { type Job, type JobRunner, nameOf, type Outcome } from "./job.ts";
 import { coverageTable, failureReport, jsonReport, type KeptPlan } from "./report.ts";
-import { isSingle, type Request, type Source, seedCount, UsageError } from "./request.ts";
+import {
+  defaultShrinkSeconds,
+  isSingle,
+  type Request,
+  type Source,
+  seedCount,
+  UsageError,
+} from "./request.ts";
 import { planOf, runJob } from "./run-job.ts";
 import { firstSeedOf, seedsOf } from "./seed-range.ts";
 import { type Failure, runSession, type SessionResult } from "./session.ts";
@@ -191,7 +198,7 @@ interface Keeping {
   readonly say: (text: string) => void;
 }
 
-/** Saves the smallest plan that fails. */
+/** Saves the smallest plan that fails. A plan from a file is shrunk only on request, so that it stays the plan of its trace. */
 async function keepPlan(
   failure: Failure,
   { shrinkSeconds }: Request,
@@ -200,8 +207,10 @@ async function keepPlan(
   const { job, outcome } = failure;
   const { failuresFolder, progress, writeFile } = surroundings;
   const original = planOf(job);
+  if (job.kind === "plan" && (shrinkSeconds ?? 0) === 0) return { plan: original, path: job.name };
+  const seconds = shrinkSeconds ?? defaultShrinkSeconds;
   const plan = canShrink(outcome)
-    ? await shrinkFailure(original, { failure, runner, seconds: shrinkSeconds, progress })
+    ? await shrinkFailure(original, { failure, runner, seconds, progress })
     : original;
   const path = join(failuresFolder, `${original.seed}.json`);
   writeFile(path, formatPlan(plan));

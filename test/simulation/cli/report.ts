@@ -27,7 +27,7 @@ export function failureReport({ job, outcome }: Failure, kept: KeptPlan): string
     `${nameOf(job)} broke ${property} at ${(atUs / 1e6).toFixed(6)} s, step ${step}:`,
     `  ${message}`,
     "",
-    `the shrunk plan: ${shape.members} members of ${shape.slots} slots, ${shape.clients} clients, ${shape.durationMs} ms`,
+    `the plan: ${shape.members} members of ${shape.slots} slots, ${shape.clients} clients, ${shape.durationMs} ms`,
     ...(faults.length === 0 ? ["  no faults"] : faults.map(describePlanned)),
     "",
     "run it again:",

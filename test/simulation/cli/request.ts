@@ -17,7 +17,7 @@ export interface Flags {
   readonly checkDeterminism?: boolean;
   readonly requireCoverage?: boolean;
   readonly keepGoing?: boolean;
-  readonly shrinkSeconds: number;
+  readonly shrinkSeconds?: number;
 }
 
 export type Source =
@@ -38,7 +38,8 @@ export interface Request {
   readonly checkDeterminism: boolean;
   readonly requireCoverage: boolean;
   readonly keepGoing: boolean;
-  readonly shrinkSeconds: number;
+  /** Undefined: the plan of a seed is shrunk for the default time, and a plan from a file stays as it is. */
+  readonly shrinkSeconds: number | undefined;
 }
 
 /** The default duration for fresh seeds. */
@@ -51,6 +52,7 @@ const freshCount = 1e12;
  */
 export const ciSeeds = 60;
 export const ciMinutes = 4;
+export const defaultShrinkSeconds = 60;
 
 /** Throws a UsageError if the flags are contradictory. */
 export function requestOf(flags: Flags): Request {

@@ -269,6 +269,17 @@ test("regressions are the saved plans, which run before fresh seeds", async () =
   expect(both.seeds).toEqual([77, 1, 2]);
 });
 
+test("a plan from a file that fails runs once, and is shrunk and saved only on request", async () => {
+  const path = pathOfKeptPlan();
+  writeFileSync(path, formatPlan(drawPlan(1)));
+  const fake: Fake = { runPlan: (plan) => resultOf(plan, "linearizable"), regressions: [path] };
+  const again = await sim("--regressions", fake);
+  expect(again).toMatchObject({ code: 1, seeds: [1], out: expect.stringContaining("kept.json --trace") });
+  expect([...again.files.keys()]).toEqual([]);
+  const shrunk = await sim("--regressions --shrink-seconds 60", fake);
+  expect(JSON.parse(shrunk.files.get("/failures/1.json")!)).toMatchObject({ faults: [] });
+});
+
 test("says how many of the requested runs were left out when the time is up", async () => {
   const path = pathOfKeptPlan();
   writeFileSync(path, formatPlan(drawPlan(1)));

@@ -3,6 +3,7 @@ import { carryOut, type Surroundings } from "./carry-out.ts";
 import {
   ciMinutes,
   ciSeeds,
+  defaultShrinkSeconds,
   type Flags,
   positive,
   requestOf,
@@ -63,7 +64,11 @@ function createProgram({ cores }: Surroundings): Command {
     .option("--check-determinism", "each run twice: both must be the same to the last event")
     .option("--require-coverage", "fails if something never happened that the suite is there for")
     .option("--keep-going", "goes on after a violation")
-    .option("--shrink-seconds <n>", "time to find a smaller plan of a failure, 0: none", argument(number), 60)
+    .option(
+      "--shrink-seconds <n>",
+      `time to find a smaller plan of a failure (default: ${defaultShrinkSeconds} for a seed, 0 for a plan from a file)`,
+      argument(number),
+    )
     .addHelpText("after", examples)
     .exitOverride()
     .allowExcessArguments(false);
