@@ -17,8 +17,8 @@ export async function continued(
   entries: readonly BackupEntry[],
   { key, say }: Pick<CreateOptions, "key" | "say">,
 ): Promise<readonly MarkedEntry[]> {
-  const broken = entries.findLast(({ isBrokenLink }) => isBrokenLink);
-  if (broken !== undefined) say(`${broken.name} is a link without its target: no increment can depend on it`);
+  const broken = entries.findLast(({ flaw }) => flaw !== undefined);
+  if (broken !== undefined) say(`${broken.name} ${broken.flaw}: no increment can depend on it`);
   const found: MarkedEntry[] = [];
   for (const files of newestChains(entries, target.name)) {
     const last = await lastOf(target, files, key);

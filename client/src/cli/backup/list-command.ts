@@ -9,6 +9,7 @@ import { openTarget } from "./targets/open-target.ts";
 export async function listBackups(context: CommandContext, place: string): Promise<void> {
   const target = await openTarget(context.io, place);
   const entries = [...(await listEntries(context, target))].sort(compare);
+  for (const { name, flaw } of entries) if (flaw !== undefined) context.progress(`${name} ${flaw}`);
   await context.print({ backups: entries.map(entryJson) }, () => {
     if (entries.length === 0) return `${target.name} has no backups`;
     return table(["time", "cluster", "kind", "revision", "size", "name"], entries.map(rowOf));

@@ -59,7 +59,7 @@ export function newestChains(
     .map((clusterId) => backupsOf(entries, clusterId))
     .filter((own) => own.some(({ afterRevision }) => afterRevision === 0))
     .map((own) => planRestore(own, place).files)
-    .filter((files) => !files.some(({ isBrokenLink }) => isBrokenLink))
+    .filter((files) => files.every(({ flaw }) => flaw === undefined))
     .sort((a, b) => b.at(-1)!.timeMs - a.at(-1)!.timeMs);
 }
 

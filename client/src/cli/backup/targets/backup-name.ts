@@ -8,8 +8,8 @@ export interface BackupEntry {
   readonly revision: number;
   /** The store had `revision` at this time, in milliseconds since 1970. */
   readonly timeMs: number;
-  /** Set for a symbolic link without its target. Restores report it, and no new backup may depend on it. */
-  readonly isBrokenLink?: true;
+  /** Why the listing already shows that the file is unusable; follows its name. Restores report the file, and no new backup may depend on it. */
+  readonly flaw?: string;
 }
 
 /** The end of the names of backups. */

@@ -1,7 +1,8 @@
 import { access, lstat, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { systemCodeOf } from "@rstore/proto/words/system-errors";
 import { makeDurableFolder } from "../../durable-folder.ts";
-import { CliError, exitCodes } from "../../exit-codes.ts";
+import { CliError, exitCodes, messageFrom } from "../../exit-codes.ts";
 import { BackupError } from "../backup-error.ts";
 import { type BackupEntry, entryFromName, isRenamed, nameOf } from "./backup-name.ts";
 import { PART_PREFIX, PartFile } from "./part-file.ts";
@@ -10,6 +11,9 @@ import type { BackupSink, BackupTarget } from "./target.types.ts";
 
 /** An unfinished file that was not written to for this long belongs to a process that was killed. */
 const ABANDONED_MS = 24 * 60 * 60 * 1000;
+
+/** The inode of one file is damaged, or lies on a bad sector. Only a repair of the file system can remove such a file. */
+const damageCodes = new Set<unknown>(["EIO", "EBADMSG", "EUCLEAN"]);
 
 /** Backups as files of one folder. */
 export class FolderTarget implements BackupTarget {
@@ -31,14 +35,8 @@ export class FolderTarget implements BackupTarget {
         if (isRenamed(name)) leaveOut?.(name);
         continue;
       }
-      const path = join(this.name, name);
-      const found = await stat(path).catch((cause: NodeJS.ErrnoException) => {
-        // A file that was deleted meanwhile is left out. A link without its target is a backup that can't be read.
-        if (cause.code === "ENOENT") return lstat(path).catch(() => undefined);
-        throw new BackupError(`${path} can't be read: ${cause.message}`, { cause });
-      });
-      if (found?.isSymbolicLink()) entries.push({ ...entry, isBrokenLink: true });
-      else if (found !== undefined) entries.push({ ...entry, bytes: found.size });
+      const found = await inspect(join(this.name, name));
+      if (found !== undefined) entries.push({ ...entry, ...found });
     }
     return entries;
   }
@@ -81,5 +79,23 @@ export class FolderTarget implements BackupTarget {
       // The file may belong to another user. That must not prevent the backup.
       await unlink(path).catch(() => {});
     }
+  }
+}
+
+/** Undefined if the file was deleted meanwhile. An unusable file is listed, so that no restore silently takes an older state. */
+async function inspect(
+  path: string,
+): Promise<{ readonly bytes: number } | { readonly flaw: string } | undefined> {
+  try {
+    return { bytes: (await stat(path)).size };
+  } catch (cause) {
+    const code = systemCodeOf(cause);
+    const flaw = `can't be read: ${messageFrom(cause)}`;
+    if (damageCodes.has(code)) return { flaw };
+    if (code !== "ENOENT") throw new BackupError(`${path} ${flaw}`, { cause });
+    const found = await lstat(path).catch(() => undefined);
+    return found?.isSymbolicLink()
+      ? { flaw: "is a link without its target" }
+      : found && { bytes: found.size };
   }
 }
