@@ -12,6 +12,7 @@ import { readLog, type SalvagedLog } from "./read-log.ts";
 import { RecordIndex } from "./record-index.ts";
 import { replayFromStart, replayLog } from "./replay-log.ts";
 import { SalvagedStore } from "./salvaged-store.ts";
+import { skippedJournal } from "./skipped-journal.ts";
 import { isFilled, type Survey, surveyStore } from "./survey-store.ts";
 
 const PROGRESS_EVERY_RECORDS = 1000;
@@ -64,7 +65,9 @@ async function sendKeys(
   const fromStore = replayLog(store, survey, log);
   const usesLog =
     fromLog !== undefined && fromLog.revision >= Math.max(fromStore.revision, survey.newestRevision);
-  const { reader, revision, keys: expectedKeys, laterWrites } = usesLog ? fromLog : fromStore;
+  const replayed = usesLog ? fromLog : fromStore;
+  const { reader, revision, keys: expectedKeys } = replayed;
+  const laterWrites = (await skippedJournal(layout.directory)) ?? replayed.laterWrites;
   await send({ type: "begin", revision, clusterId: formatId(clusterId ?? 0n) });
   for (const keys of listKeys(usesLog ? undefined : store, reader, revision))
     await send({ type: "keys", keys });
