@@ -78,7 +78,7 @@ test("swapped arguments, a wrong folder and the remains of an interrupted run ar
   });
   expect(await rstore(undefined, ["salvage", join(folder, "store"), empty])).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining("name the folder that contains store/"),
+    stderr: expect.stringMatching(/name the folder that contains store\/.* lost\+found/),
   });
   expect(readdirSync(empty)).toEqual([]);
   mkdirSync(join(empty, "unfinished"));

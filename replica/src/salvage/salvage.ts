@@ -30,7 +30,7 @@ export async function salvage(
   if (![path, layout.raftFile, layout.superblock].some(exists)) {
     throw new FatalError(
       "wrongDirectory",
-      `${dataDir} has no data of a replica: name the folder that contains store/`,
+      `${dataDir} has no data of a replica: name the folder that contains store/. After a repair of the file system, look in its lost+found (docs/guide/salvage.md)`,
     );
   }
   const open = new DisposableStack();
