@@ -29,7 +29,7 @@ export function s3Problem(error: unknown): string {
     return `the backup is in an archive class (${name}): request it with "aws s3api restore-object", and wait until S3 has made it readable`;
   }
   if (name === "CredentialsProviderError") {
-    return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`;
+    return `${message}: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If the keys should come from an AWS profile, check its name and its credential_process`;
   }
   if ((error as NodeJS.ErrnoException).code === "ERR_INVALID_CHAR") {
     const variable = message.includes("x-amz-security-token") ? "AWS_SESSION_TOKEN" : "AWS_ACCESS_KEY_ID";

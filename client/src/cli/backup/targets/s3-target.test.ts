@@ -563,7 +563,7 @@ describe("backups in S3", () => {
     });
     expect(s3Problem(untrusted)).toContain("AWS_CA_BUNDLE");
     const unknown = Object.assign(new Error("no provider"), { name: "CredentialsProviderError" });
-    expect(s3Problem(unknown)).toContain("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+    expect(s3Problem(unknown)).toMatch(/set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.* AWS profile/);
   });
 
   it.each([
