@@ -35,11 +35,10 @@ export async function readCertificate(
   { certFile, keyFile, caFile }: CertificateFiles,
   known?: Certificate,
 ): Promise<Certificate> {
-  const [cert, key, ca] = await Promise.all([
-    readPem(certFile),
-    readPem(keyFile),
-    caFile === undefined ? undefined : readPem(caFile),
-  ]);
+  // One file at a time. On a mount that hangs, each read blocks a thread of the pool that also writes the log.
+  const cert = await readPem(certFile);
+  const key = await readPem(keyFile);
+  const ca = caFile === undefined ? undefined : await readPem(caFile);
   if (known !== undefined && isSame(known, { cert, key, ca })) return known;
   const own = certificateOfKey({ cert, certFile, key, keyFile });
   if (caFile !== undefined && ca !== undefined) firstCertificate(ca, caFile);

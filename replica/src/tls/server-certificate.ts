@@ -8,6 +8,8 @@ import { hostOf, isValidFor } from "./port-caller.ts";
 
 /** Files are read at this interval. Notifications of file systems miss the symbolic links of Kubernetes. */
 const READ_EVERY_MS = 5000;
+/** A reading that takes longer is reported. */
+const READ_MAX_MS = 20_000;
 const DAY_MS = 86_400_000;
 /** A certificate is reported as a problem when less time than this is left, or a fifth of its life. */
 const EXPIRY_WARNING_MS = 7 * DAY_MS;
@@ -33,7 +35,8 @@ export class ServerCertificate {
   /** Why the files were refused at the last reading. */
   #refusal: string | undefined;
   #reported: string | undefined;
-  #isReading = false;
+  /** Undefined between readings. */
+  #readingSinceMs: number | undefined;
 
   /** Rejects with a FatalError if the files contain no usable certificate. */
   static async open(options: ServerCertificateOptions): Promise<ServerCertificate> {
@@ -90,8 +93,11 @@ export class ServerCertificate {
 
   /** Uses the present files if they have changed and are valid. */
   async read(): Promise<void> {
-    if (this.#isReading) return;
-    this.#isReading = true;
+    if (this.#readingSinceMs !== undefined) {
+      if (performance.now() - this.#readingSinceMs > READ_MAX_MS) this.#refuseHangingFiles();
+      return;
+    }
+    this.#readingSinceMs = performance.now();
     try {
       const next = await readCertificate(this.#options.files, this.#current);
       if (next === this.#current) {
@@ -105,7 +111,7 @@ export class ServerCertificate {
     } catch (error) {
       this.#refuse((error as Error).message);
     } finally {
-      this.#isReading = false;
+      this.#readingSinceMs = undefined;
     }
   }
 
@@ -152,6 +158,12 @@ export class ServerCertificate {
   #forgetRefusal(): void {
     this.#refusal = undefined;
     this.#reported = undefined;
+  }
+
+  #refuseHangingFiles(): void {
+    const { certFile, keyFile, caFile } = this.#options.files;
+    const names = [certFile, keyFile, ...(caFile === undefined ? [] : [caFile])].join(", ");
+    this.#refuse(`reading ${names} takes more than ${READ_MAX_MS / 1000} s: check their mount`);
   }
 
   /** Reported the second time, because certificate and key may be written one after the other. */
