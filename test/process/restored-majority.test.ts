@@ -63,6 +63,7 @@ async function expectRefusal(replica: ReplicaProcess): Promise<void> {
   expect(hasFetched(replica)).toBe(false);
   expect(await replica.exit).toMatchObject({ code: diverged });
   expect(replica.crashes.pop()).toContain("this member has them");
+  expect(replica.log()).not.toContain("raft.failed");
 }
 
 /** `rstore recover` reads the directories of stopped replicas. */

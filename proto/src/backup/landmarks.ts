@@ -2,7 +2,7 @@
 export interface Landmark<Position extends number | bigint> {
   readonly index: Position;
   readonly term: Position;
-  /** When the entry was proposed, in milliseconds since 1970; 0 if it is not known. */
+  /** When the entry was proposed, in milliseconds since 1970. 0 if it is not known, and 1 for a configuration. */
   readonly timeMs: number;
 }
 

@@ -220,9 +220,7 @@ export class Applier {
     let configuration: IndexedConfiguration | undefined;
     if (this.#progress === undefined && !this.#isProgressSaved) {
       this.store.mixEntry(index, term, entry.type === "configuration" ? entry.data : NO_BYTES);
-      if (term !== this.#appliedTerm && this.#clusterVersion >= TRANSACTIONS_VERSION) {
-        this.#landmarks.termBegins(entry, this.#appliedTerm);
-      }
+      if (this.#clusterVersion >= TRANSACTIONS_VERSION) this.#landmarks.entry(entry, this.#appliedTerm);
     }
     if (entry.type === "configuration") {
       configuration = { index, configuration: this.#decodeConfiguration(entry.data) };

@@ -29,6 +29,19 @@ test("the first entry, the first command and the last entry of each term outlast
   ]);
 });
 
+test("a configuration is a landmark only before the first command of its term", () => {
+  const member = new TestMember();
+  member.reconfigure();
+  command(member, 100);
+  member.reconfigure();
+  command(member, 101);
+  expect(landmarksOf(member)).toEqual([
+    [2, 1, 1],
+    [3, 1, 100],
+    [5, 1, 0],
+  ]);
+});
+
 test("the landmarks of the oldest terms are dropped", () => {
   const member = new TestMember();
   for (let term = 2; term <= LANDMARKS_MAX; term++) member.beginTerm();

@@ -8,12 +8,15 @@ const KEY = bytesFromText("landmarks");
 const FORMAT = 1;
 const LANDMARK_BYTES = 24;
 
-/** Enough for 50 terms. */
+/** Stands for the time of a configuration entry, which has none. */
+const CONFIGURATION_TIME_MS = 1;
+
+/** Enough for about 50 terms. */
 export const LANDMARKS_MAX = 150;
 
 /**
  * The first entry, the first command and the last entry of each of the latest terms (ADR 28). No result or hash depends on them.
- * Each is true by itself, so it does no harm that a program without landmarks has applied entries in between.
+ * A landmark does not depend on the others, so it does no harm if a program without landmarks has applied entries in between.
  */
 export class Landmarks {
   readonly #overlay: Overlay;
@@ -29,16 +32,20 @@ export class Landmarks {
     return this.#all;
   }
 
-  /** The entry begins a term, and follows one of `termBefore`. */
-  termBegins({ index, term }: Entry, termBefore: bigint): void {
-    this.#add({ index: index - 1n, term: termBefore, timeMs: 0 }, { index, term, timeMs: 0 });
+  /** Call before each entry is applied. `termBefore` is the term of the previous one. */
+  entry(entry: Entry, termBefore: bigint): void {
+    const { index, term } = entry;
+    if (term !== termBefore)
+      this.#add({ index: index - 1n, term: termBefore, timeMs: 0 }, { index, term, timeMs: 0 });
+    // Another history may have the first command of this term at this index.
+    if (entry.type === "configuration") this.command(entry, CONFIGURATION_TIME_MS);
   }
 
   /** Two histories can have the same term at the same indexes. Then only the time of its first command tells them apart. */
   command({ index, term }: Entry, timeMs: number): void {
     const newest = this.#all.at(-1);
-    if (timeMs === 0 || (newest?.term === term && newest.timeMs !== 0)) return;
-    this.#add({ index, term, timeMs });
+    const hasCommand = newest?.term === term && newest.timeMs > CONFIGURATION_TIME_MS;
+    if (!hasCommand && timeMs !== 0) this.#add({ index, term, timeMs });
   }
 
   #add(...landmarks: Landmark[]): void {

@@ -17,7 +17,7 @@ export interface Entry {
 
 /** A committed entry that is remembered after the log was compacted (ADR 28). */
 export interface Landmark extends Pick<Entry, "index" | "term"> {
-  /** When the entry was proposed, in milliseconds since 1970; 0 if it is not known. */
+  /** When the entry was proposed, in milliseconds since 1970. 0 if it is not known, and 1 for a configuration. */
   readonly timeMs: number;
 }
 

@@ -1,6 +1,7 @@
 import { formatId } from "@rstore/proto/words/ids";
 import { TRANSACTIONS_VERSION } from "../apply/cluster-version.ts";
 import { describeStatus } from "../raft/describe.ts";
+import { LostCommitError } from "../raft/log.ts";
 import { RawNode } from "../raft/raw-node.ts";
 import type { MemberStatus } from "../raft/status.ts";
 import {
@@ -377,7 +378,10 @@ export class Member {
   }
 
   #failed(error: unknown): void {
-    this.#parts.log.record("raft.failed", { status: describeStatus(this.node.status()) });
+    // That line asks for a bug report, and restored disks are not a bug.
+    if (!(error instanceof LostCommitError)) {
+      this.#parts.log.record("raft.failed", { status: describeStatus(this.node.status()) });
+    }
     this.#parts.failed(error);
   }
 

@@ -103,7 +103,7 @@ export class StoreRecovery {
     if (this.#stopped || offer.snapshot.index < minIndex) return;
     const { commit } = directory.log.durablePosition();
     const hasOtherHistory = contradict(landmarkAt(directory.log, commit), offer.landmarks ?? []);
-    const aheadIndex = hasOtherHistory ? commit : directory.aheadIndex(commit);
+    const aheadIndex = directory.aheadIndex(commit) ?? (hasOtherHistory ? commit : undefined);
     // A snapshot would replace the log, which may have the only copy of these entries.
     if (aheadIndex !== undefined) {
       failed(new AheadOfLeaderError(aheadIndex));

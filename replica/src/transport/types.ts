@@ -136,7 +136,7 @@ export interface SnapshotOffer {
   readonly checksum: Uint8Array;
   /** Whether it answers a `SnapshotRequest`. Any member may send such an offer, others only the leader of the term. */
   readonly requested: boolean;
-  /** Those of the sender. Version 0.1.0 sends none. */
+  /** The sender's landmarks. Version 0.1.0 sends none. */
   readonly landmarks?: readonly Landmark[];
 }
 

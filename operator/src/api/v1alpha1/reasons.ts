@@ -391,7 +391,7 @@ const degraded = {
   },
   LeaderOutdated: {
     meaning:
-      "A volume was restored to a time before other members joined, and its replica leads without them. Or a restored volume leads although a member refuses it, as when two volumes of three were restored. The leader serves old keys, and the newer members don't get its writes. The operator touches nothing, also when one of these replicas stops answering (`status.diskConflict`). If the newer members elect a leader, the operator may go on with them and replace the old copy, without the writes to that copy.",
+      "A volume was restored to a time before other members joined, and its replica leads without them. Or a restored volume leads although a member refuses it, as when two volumes of three were restored. The leader serves old keys, and the newer members don't get its writes. The operator touches nothing, also when one of these replicas stops answering (`status.diskConflict`). If the newer members elect a leader, the operator may go on with them and replace the old copy, without the writes to that copy. It does not replace a copy that ends with exit code 80.",
     action:
       "Stop the clients, and don't restart a newer member that runs. To keep what clients have written to the old copy, run `rstore export --serializable` in the leader's pod, and [check the file](../guide/running.md#check-an-export). If no newer member answers, make their pods run first, because the old copy may be the only disk that is left. Then delete claim and pod of each member that has an old copy. If the newer members are no majority, [recover the store](../guide/backup.md#go-on-on-kubernetes) from one of their disks. To go back to the old state instead, delete claims and pods of the newer members.",
   },

@@ -19,8 +19,7 @@ export class TestMember {
   constructor(stepTime?: StepTime) {
     this.#stepTime = stepTime;
     this.applier = this.#start();
-    this.#append({ type: "configuration", data: Uint8Array.of(TRANSACTIONS_VERSION) });
-    this.applier.apply(this.#log);
+    this.reconfigure();
   }
 
   #start(): Applier {
@@ -51,6 +50,11 @@ export class TestMember {
   apply(operation: WriteOperation, clusterTimeMs = 0): WriteResult {
     const [applied] = this.applier.apply([this.propose([operation], clusterTimeMs)]);
     return applied!.results[0]!;
+  }
+
+  /** Applies a configuration with this member alone. */
+  reconfigure(): void {
+    this.applier.apply([this.#append({ type: "configuration", data: Uint8Array.of(TRANSACTIONS_VERSION) })]);
   }
 
   /** Applies the empty entry of a new leader. */

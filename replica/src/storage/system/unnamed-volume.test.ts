@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { unnamedVolumeIn } from "./unnamed-volume.ts";
+import { mountIn } from "./mount.ts";
+import { unnamedVolumeAt } from "./unnamed-volume.ts";
 
 const id = "7".repeat(64);
 const unnamed = `/var/lib/docker/volumes/${id}/_data`;
@@ -10,6 +11,10 @@ function mountinfo(...mounts: readonly (readonly [source: string, point: string]
     ([source, point]) => `215 195 254:0 ${source} ${point} rw,relatime master:36 - ext4 /dev/vda rw\n`,
   );
   return lines.join("");
+}
+
+function unnamedVolumeIn(mounts: string, directory: string): string | undefined {
+  return unnamedVolumeAt(mountIn(mounts, directory));
 }
 
 test("finds the volume of the image when the named one is mounted at a misspelt path", () => {

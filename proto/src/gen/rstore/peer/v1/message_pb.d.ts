@@ -315,7 +315,7 @@ export declare type Landmark = Message<"rstore.peer.v1.Landmark"> & {
   term: bigint;
 
   /**
-   * When the entry was proposed, in milliseconds since 1970; 0 if it is not known.
+   * When the entry was proposed, in milliseconds since 1970. 0 if it is not known, and 1 for a configuration.
    *
    * @generated from field: uint64 time_ms = 3;
    */
