@@ -33,3 +33,17 @@ it("a controller that is late twice in a row is reported, and an outdated step i
   expect(lastingFailureFrom(late, "no recount")).toMatchObject({ level: "trouble", message: "no recount" });
   expect(lastingFailureFrom(new StepOutdatedError("outdated"), "outdated")).toBeUndefined();
 });
+
+it.each([{ status: 500 }, { status: 503 }, { status: 504 }, {}])(
+  "a call that fails with %j is reported when it fails twice in a row",
+  (answer) => {
+    const failure = new KubeError("unavailable", "apply Service ns/demo: timeout", answer);
+    expect(lastingFailureFrom(failure, undefined)).toBeUndefined();
+    expect(lastingFailureFrom(failure, failure.message)?.message).toContain(failure.message);
+  },
+);
+
+it("an eviction that waits for the disruption budget is not reported", () => {
+  const failure = new KubeError("too-many-requests", "evict pod ns/demo-1: budget", { status: 429 });
+  expect(lastingFailureFrom(failure, failure.message)).toBeUndefined();
+});

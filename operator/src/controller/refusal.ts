@@ -22,8 +22,8 @@ export function refusalFrom(failure: Error | undefined): Finding | undefined {
 }
 
 /**
- * A failure of Kubernetes itself that occurred in two reconciles in a row. An example is a full range of addresses
- * for Services.
+ * A failure of Kubernetes itself that occurred in two reconciles in a row, although their reads succeeded. Examples are
+ * a full range of addresses for Services, and an admission webhook that does not answer.
  */
 export function lastingFailureFrom(
   failure: Error | undefined,
@@ -32,7 +32,7 @@ export function lastingFailureFrom(
   if (failure?.message !== before) return undefined;
   if (failure instanceof ControllerLateError)
     return { level: "trouble", reason: "Refused", message: failure.message };
-  if (!(failure instanceof KubeError) || failure.status !== 500) return undefined;
-  const message = shortened(`the API server failed repeatedly: ${failure.message}`, maxCharacters);
+  if (!isKubeError(failure, "unavailable")) return undefined;
+  const message = shortened(`the API server failed repeatedly: ${failure?.message}`, maxCharacters);
   return { level: "trouble", reason: "Refused", message };
 }

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer } from "node:http";
 import { createSecureServer } from "node:http2";
 import { type AddressInfo, connect, createServer as createRelay, type Server, type Socket } from "node:net";
@@ -26,10 +27,11 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function clientAt(url: string, callTimeoutMs = 10_000): KubeClient {
+function clientAt(url: string, callTimeoutMs?: number): KubeClient {
   const config = new KubeConfig();
   config.loadFromClusterAndUser({ name: "here", server: url, skipTLSVerify: true }, { name: "nobody" });
-  return createKubeClient(config, { fieldManager: "test", plurals: {}, callTimeoutMs });
+  const timeout = callTimeoutMs === undefined ? {} : { callTimeoutMs };
+  return createKubeClient(config, { fieldManager: "test", plurals: {}, ...timeout });
 }
 
 async function clientOf(server: Server, callTimeoutMs?: number): Promise<KubeClient> {
@@ -85,6 +87,33 @@ it("a first call without an answer says so", async () => {
     /^read Pod shop\/a: .*no answer of the API server within 50 ms$/,
   );
 });
+
+it("a write outlasts two admission webhooks that time out and are ignored, and a read fails sooner", async () => {
+  const server = createServer();
+  const client = await clientOf(server);
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const evicted = client.evict(pod, "old");
+  const [, response] = await once(server, "request");
+  const read = client.read(pod);
+  await once(server, "request");
+
+  vi.advanceTimersByTime(2 * 10_000 + 1_000);
+  response.writeHead(201, { "content-type": "application/json" }).end("{}");
+  await Promise.all([evicted, expect(read).rejects.toThrow("no answer of the API server")]);
+});
+
+it.each([404, 409, 429, 500, 503])(
+  "a denial by a webhook is a refusal, also with status %i",
+  async (code) => {
+    const message = 'admission webhook "freeze.example.com" denied the request: not today';
+    const server = createServer((_request, response) => {
+      response.writeHead(code, { "content-type": "application/json" }).end(JSON.stringify({ code, message }));
+    });
+    const client = await clientOf(server);
+    await expect(client.evict(pod, "old")).rejects.toMatchObject({ code: "forbidden" });
+  },
+);
 
 it("a call that can't connect names the cause", async () => {
   const server = createServer();

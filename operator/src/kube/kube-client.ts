@@ -49,8 +49,8 @@ export interface ListOptions {
 }
 
 /**
- * The operator's calls to the API server. Reads are not cached. Every promise rejects with a KubeError, within
- * `callTimeoutMs`. Nothing is retried.
+ * The operator's calls to the API server. Reads are not cached. Every call has a deadline, and rejects with a
+ * KubeError. Nothing is retried.
  */
 export interface KubeClient {
   read<T extends KubernetesObject>(ref: ObjectRef): Promise<T | undefined>;
@@ -102,10 +102,17 @@ export interface KubeClientOptions {
   readonly fieldManager: string;
   /** Plural names of custom kinds, for the path of their status. */
   readonly plurals: Readonly<Record<string, string>>;
+  /** Replaces the timeouts of both reads and writes. */
   readonly callTimeoutMs?: number;
 }
 
-const DEFAULT_CALL_TIMEOUT_MS = 10_000;
+const READ_TIMEOUT_MS = 10_000;
+
+/**
+ * By default the API server waits 10 s for an admission webhook, and may then go on without it. This leaves time for a
+ * mutating and a validating one. It must stay below 30 s, or a write could outlive its latch (ADR 8).
+ */
+const WRITE_TIMEOUT_MS = 25_000;
 
 export function createKubeClient(config: KubeConfig, options: KubeClientOptions): KubeClient {
   return new ApiServerClient(config, options);
@@ -120,7 +127,7 @@ class ApiServerClient implements KubeClient {
   readonly #options: KubeClientOptions;
 
   constructor(config: KubeConfig, options: KubeClientOptions) {
-    const bounded = configurationOf(config, options.callTimeoutMs ?? DEFAULT_CALL_TIMEOUT_MS);
+    const bounded = configurationOf(config, options.callTimeoutMs);
     this.#objects = new KubernetesObjectApi(bounded);
     this.#custom = new CustomObjectsApi(bounded);
     this.#core = new CoreV1Api(bounded);
@@ -299,21 +306,21 @@ const NO_VERSION = "1";
 const CONNECTIONS_MS = 10 * 60_000;
 
 /** By default the library waits minutes for an answer and opens a new connection for each request. */
-function configurationOf(config: KubeConfig, callTimeoutMs: number): Configuration {
+function configurationOf(config: KubeConfig, callTimeoutMs: number | undefined): Configuration {
   const server = config.getCurrentCluster()?.server;
   if (server === undefined) throw new Error("the kubeconfig names no cluster");
   let pool: ReturnType<RequestContext["getDispatcher"]>;
   let pooledMs = Number.NEGATIVE_INFINITY;
   let answers = 0;
-  const deadline = (): AbortSignal => {
+  const deadline = (timeoutMs: number): AbortSignal => {
     const controller = new AbortController();
     const answersBefore = answers;
     setTimeout(() => {
       // A load balancer may have dropped the connection without notice. With HTTP/2 all calls would go on using it.
       if (answers === answersBefore) pooledMs = Number.NEGATIVE_INFINITY;
       // Not `AbortSignal.timeout`: the library changes the message of the error, which is read-only there.
-      controller.abort(new Error(`no answer of the API server within ${callTimeoutMs} ms`));
-    }, callTimeoutMs).unref();
+      controller.abort(new Error(`no answer of the API server within ${timeoutMs} ms`));
+    }, timeoutMs).unref();
     return controller.signal;
   };
   return createConfiguration({
@@ -322,7 +329,8 @@ function configurationOf(config: KubeConfig, callTimeoutMs: number): Configurati
     promiseMiddleware: [
       {
         async pre(request) {
-          request.setSignal(deadline());
+          const isRead = request.getHttpMethod() === "GET";
+          request.setSignal(deadline(callTimeoutMs ?? (isRead ? READ_TIMEOUT_MS : WRITE_TIMEOUT_MS)));
           if (performance.now() - pooledMs > CONNECTIONS_MS) {
             pool = request.getDispatcher();
             pooledMs = performance.now();

@@ -10,6 +10,7 @@ export type KubeErrorCode =
   | "invalid"
   /** The object has a field that its definition lacks. Only a strict request is refused for that. */
   | "unknown-field"
+  /** A right is missing, or a quota or an admission webhook denies the request. */
   | "forbidden"
   /** The namespace is being deleted, and nothing can be created in it. */
   | "namespace-terminating"
@@ -58,6 +59,9 @@ function codeOf(status: number, { message, reason, details }: Status): KubeError
   if (details?.causes?.some((cause) => cause.reason === "NamespaceTerminating") === true)
     return "namespace-terminating";
   if (status === 400 && message?.includes("strict decoding error: unknown field")) return "unknown-field";
+  // A webhook chooses the status of its denial. With 429 or 409 it would look like a refusal that soon ends.
+  const isDenied = /^admission webhook "[^"]*" denied the request/.test(message ?? "");
+  if (isDenied && status !== 400 && status !== 422) return "forbidden";
   if (status === 404) return "not-found";
   if (status === 409) return reason === "AlreadyExists" ? "already-exists" : "conflict";
   // The API server takes the uid in a patch for a change of that field if another object has the name by now.

@@ -338,9 +338,9 @@ const degraded = {
   },
   Refused: {
     meaning:
-      "The API server refuses an object that the spec leads to, or fails at it again and again. The message has its answer. Or Kubernetes does not update the status of the PodDisruptionBudget.",
+      "The API server refuses an object that the spec leads to or the eviction of a pod, or fails at it again and again. The message has its answer. Or Kubernetes does not update the status of the PodDisruptionBudget.",
     action:
-      "Correct the spec, or permit the object: quotas, admission policies, rights. If the server itself fails (`range is full`, a webhook that does not answer), repair it there. If the peer Service was restored with an address (`may not change once set`), delete it: the operator creates it again.",
+      "Correct the spec, or permit the object: quotas, admission policies, rights. If the server itself fails (`range is full`, a webhook that does not answer), repair it there. `no answer of the API server` usually means that webhooks delay the request by more than 25 seconds, even if they have `failurePolicy: Ignore`. If the peer Service was restored with an address (`may not change once set`), delete it: the operator creates it again.",
   },
   NameTaken: {
     meaning:

@@ -509,3 +509,17 @@ it.each([
   Object.assign(restarted, { newestTime: "2026-01-01T00:03:00.000Z" });
   expect((await keep({ backup }, 201, memory)).findings).toEqual([]);
 });
+
+it("reports why the API server fails at the Deployment, when it fails twice in a row", async () => {
+  const why = 'failed calling webhook "policy.example.com"';
+  client.before = (call) => {
+    if (call === "apply") throw new KubeError("unavailable", why, { status: 500 });
+  };
+  const first = await keep({ backup }, 0);
+  expect(first.findings).toEqual([]);
+  const second = await keep({ backup }, 20, first.memory);
+  expect(second.findings).toMatchObject([{ reason: "BackupLate", message: expect.stringContaining(why) }]);
+
+  client.before = () => {};
+  expect((await keep({ backup }, 40, second.memory)).findings).toEqual([]);
+});

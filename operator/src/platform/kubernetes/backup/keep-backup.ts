@@ -56,6 +56,8 @@ export interface BackupMemory {
   report?: BackupReport | undefined;
   /** Why Kubernetes does not create the pod, such as a quota. */
   refusal?: string | undefined;
+  /** The error of the last attempt to write the objects, if the API server failed. */
+  serverFailure?: string | undefined;
   /** Why the pod can't run. Absent: it runs or is starting. */
   failure?: string | undefined;
   /** Since when there has been a `failure` without a break. */
@@ -155,7 +157,7 @@ async function keepObjects(
     }
     if (!networkPolicy.enabled) await removeOwn(parts, policyKind);
     return [];
-  });
+  }, memory);
 }
 
 function refusalIn(deployment: V1Deployment | undefined): string | undefined {
@@ -165,16 +167,21 @@ function refusalIn(deployment: V1Deployment | undefined): string | undefined {
 
 /**
  * The store itself is looked after, also if the API server refuses the objects for its backups. Returns undefined if it could
- * not answer now.
+ * not answer now. The same failure twice in a row counts as a refusal.
  */
 async function unlessRefused(
   act: () => Promise<readonly Finding[]>,
+  memory: Pick<BackupMemory, "serverFailure"> = {},
 ): Promise<readonly Finding[] | undefined> {
+  const before = memory.serverFailure;
+  memory.serverFailure = undefined;
   try {
     return await act();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    if (error.code !== "forbidden" && error.code !== "invalid") return undefined;
+    if (error.code === "unavailable") memory.serverFailure = error.message;
+    const isLasting = error.code === "forbidden" || error.code === "invalid" || error.message === before;
+    if (!isLasting) return undefined;
     return [trouble("BackupLate", `the pod for backups can't be changed: ${error.message}`)];
   }
 }
