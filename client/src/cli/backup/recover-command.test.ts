@@ -43,6 +43,12 @@ test("members with a majority are started, not recovered", () => {
   expect(planRecovery([survivor("a", three)]).chosen.memberId).toBe("a");
 });
 
+test("the only voter is started, not recovered", () => {
+  expect(() => planRecovery([survivor("a", ["a"])])).toThrow(
+    "/disks/a belongs to the only voter, and needs no recovery: start its replica on this folder",
+  );
+});
+
 test("during a change of members a majority of the former voters is needed, too", () => {
   expect(planRecovery([survivor("a", ["a"], ["a", "b"])]).chosen.memberId).toBe("a");
   const both = [survivor("a", ["a"], ["a", "b"]), survivor("b", ["a"], ["a", "b"])];

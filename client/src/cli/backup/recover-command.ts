@@ -215,13 +215,19 @@ export function planRecovery(survivors: readonly SurvivorReport[]): RecoveryPlan
   }
   const conflict = findHistoryConflict(survivors);
   if (conflict !== undefined) throw new CliError(exitCodes.notApplied, conflictText(conflict));
-  if (canElect(survivors)) {
-    const voters = votersOf(chosen);
-    const present = voters.length - absentVoters(chosen, survivors).length;
-    const message = `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost. This does not hold if a disk of the cluster was restored from an old copy`;
-    throw new CliError(exitCodes.notApplied, message);
-  }
+  if (canElect(survivors)) throw new CliError(exitCodes.notApplied, majorityText(chosen, survivors));
   return { id: recoveryPlanId(chosen), chosen, survivors };
+}
+
+function majorityText(chosen: SurvivorReport, survivors: readonly SurvivorReport[]): string {
+  const voters = votersOf(chosen);
+  const present = voters.length - absentVoters(chosen, survivors).length;
+  const only = survivors.find(({ memberId }) => voters.length === 1 && memberId === voters[0]);
+  const advice =
+    only === undefined
+      ? `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost`
+      : `${only.dataDir} belongs to the only voter, and needs no recovery: start its replica on this folder`;
+  return `${advice}. This does not hold if a disk of the cluster was restored from an old copy`;
 }
 
 /** The text does not say which disk was restored: a restored disk can have the higher term or the longer log. */
