@@ -45,7 +45,7 @@ export function checkAmbience(files: readonly SourceFile[]): Violation[] {
       }
     }
     for (const { specifier, line } of file.imports) {
-      if (!modules.test(specifier)) continue;
+      if (!specifier.startsWith("node:") || modules.includes(specifier)) continue;
       const message = `import of ${specifier} in what a simulation runs; use the machine that is handed in`;
       violations.push({ file: file.path, line, message });
     }

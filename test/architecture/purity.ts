@@ -4,26 +4,35 @@ interface BannedToken {
   readonly instead: string;
 }
 
-const timeAndChance: readonly BannedToken[] = [
-  { token: /(?<![.\w$])(?:Date|performance|Temporal)\b/g, instead: "take the time as an argument" },
+/** Matches a global, also after `...`, but no property of the same name. */
+function bare(name: RegExp): RegExp {
+  return new RegExp(String.raw`(?<![\w$]|(?<!\.\.)\.)(?:${name.source})`, "g");
+}
+
+/** Their results differ between processes or runs. */
+const unrepeatable: readonly BannedToken[] = [
+  { token: bare(/(?:Date|performance|Temporal)\b/), instead: "take the time as an argument" },
   { token: /\bMath\s*\.\s*random\b/g, instead: "take `random` as an argument" },
+  { token: bare(/(?:process|globalThis|global)\s*\./), instead: "take it as an argument" },
+  {
+    token: /\b(?:localeCompare|toLocale\w+|Intl)\b/g,
+    instead: "locales differ between machines, so compare and format without one",
+  },
 ];
+
+const timers = bare(/(?:setTimeout|setInterval|setImmediate|AbortSignal\s*\.\s*timeout)\b/);
 
 /** Tokens that are forbidden in pure folders, with alternatives. */
 export const impureTokens: readonly BannedToken[] = [
-  ...timeAndChance,
-  { token: /(?<![.\w$])crypto\s*\./g, instead: "take chance and digests as arguments" },
+  ...unrepeatable,
+  { token: bare(/crypto\s*\./), instead: "take chance and digests as arguments" },
+  { token: timers, instead: "count ticks that the caller gives" },
   {
-    token: /(?<![.\w$])(?:setTimeout|setInterval|setImmediate|queueMicrotask)\b/g,
-    instead: "count ticks that the caller gives",
-  },
-  {
-    token: /(?<![.\w$])(?:Promise|async|await|Atomics)\b/g,
+    token: bare(/(?:Promise|async|await|Atomics|queueMicrotask)\b/),
     instead: "return what there is to do as data and let the runtime wait for it",
   },
-  { token: /(?<![.\w$])(?:process|globalThis)\s*\./g, instead: "take settings as arguments" },
-  { token: /(?<![.\w$])(?:fetch|require|import)\s*\(/g, instead: "do I/O in the runtime" },
-  { token: /(?<![.\w$])console\b/g, instead: "return what there is to say as data" },
+  { token: bare(/(?:fetch|require|import)\s*\(/), instead: "do I/O in the runtime" },
+  { token: bare(/console\b/), instead: "return what there is to say as data" },
 ];
 
 /**
@@ -53,21 +62,16 @@ export const simulated = {
     "replica/src/transport/transport-harness.ts",
   ],
   tokens: [
-    ...timeAndChance,
+    ...unrepeatable,
     {
       // Hashes of node:crypto are allowed, and so is a parameter that is named `randomBytes`.
-      token:
-        /(?<![.\w$])crypto\s*\.|\b(?:random(?:Bytes|Fill|Int|UUID)\w*|getRandomValues)(?<=\bimport\s*\{[^}]*)/g,
+      token: bare(/crypto\s*\.|(?:random(?:Bytes|Fill|Int|UUID)\w*|getRandomValues)(?<=\bimport\s*\{[^}]*)/),
       instead: "take random numbers as an argument",
     },
-    {
-      token: /(?<![.\w$])(?:setTimeout|setInterval|setImmediate)\b/g,
-      instead: "use the clock that is handed in",
-    },
-    { token: /(?<![.\w$])process\s*\./g, instead: "take it as an argument" },
+    { token: timers, instead: "use the clock that is handed in" },
   ] satisfies BannedToken[],
-  modules:
-    /^node:(fs|fs\/promises|timers|timers\/promises|child_process|net|http|http2|os|worker_threads|sqlite)$/,
+  /** The Node.js modules that it may import. */
+  modules: ["node:buffer", "node:crypto", "node:path", "node:util", "node:zlib"],
 };
 
 /** The Node.js modules that pure folders may import: types of bytes. */

@@ -122,6 +122,13 @@ describe("purity", () => {
     'import { Buffer } from "node:buffer";',
     'import { create } from "@bufbuild/protobuf";',
     "fetch(url);",
+    "const now = global.Date.now();",
+    "const settings = { ...process.env };",
+    "const share = times[0]! / Date.now();",
+    "const signal = AbortSignal.timeout(1);",
+    "names.sort((a, b) => a.localeCompare(b));",
+    "const text = count.toLocaleString();",
+    "const order = new Intl.Collator();",
   ])("refused: %s", (text) => {
     expect(broken(checkPurity, "replica/src/raft/raft.ts", `\n${text}`)).toEqual([
       "replica/src/raft/raft.ts:2",
@@ -135,6 +142,7 @@ describe("purity", () => {
     `const s = \`setTimeout \${1} Promise\`;`,
     "const a = message.Date; const updatedDate = 1; const processed = 2;",
     "const r = /async|Date/;",
+    "if (!/async|Date/.test(text)) return !/await/.test(text);",
     'import type { Buffer } from "node:buffer";',
   ])("allowed: %s", (text) => {
     expect(broken(checkPurity, "replica/src/raft/raft.ts", text)).toEqual([]);
@@ -160,6 +168,12 @@ describe("simulated code", () => {
     'import { randomInt as draw } from "node:crypto";',
     'import { open } from "node:fs/promises";',
     "process.exit(1);",
+    "globalThis.setTimeout(f, 1);",
+    "const signal = AbortSignal.timeout(1);",
+    "const bytes = [...crypto.getRandomValues(buffer)];",
+    "names.sort((a, b) => a.localeCompare(b));",
+    'import { lookup } from "node:dns/promises";',
+    'import { hrtime } from "node:process";',
   ])("refused: %s", (text) => expect(broken(checkAmbience, path, text)).toEqual([`${path}:1`]));
 
   it.each([

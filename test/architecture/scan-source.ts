@@ -22,9 +22,9 @@ export interface StringLiteral {
   readonly start: number;
 }
 
-/** After one of these tokens a slash begins a regular expression. Otherwise it is a division. */
+/** After one of these tokens a slash begins a regular expression. Otherwise it is a division, as in `values[0]! / 2`. */
 const regexMayFollow =
-  /(?:^|[([{,;=:!&|?+\-*%<>~^}]|\b(?:return|typeof|case|in|of|delete|void|throw|await|yield|else|do))\s*$/;
+  /(?:^|[([{,;=:&|?+\-*%<>~^}]|(?<![\w$)\]])!|\b(?:return|typeof|case|in|of|delete|void|throw|await|yield|else|do))\s*$/;
 
 const importClause = /\b(?:import|export)\s+(type\s+)?(?:[\w$*{}\s,]|\bas\b)*from\s*$/;
 const bareImport = /\bimport\s*$/;
