@@ -155,7 +155,7 @@ async function report(
   surroundings: Surroundings,
   { runner, result }: { readonly runner: JobRunner; readonly result: SessionResult },
 ): Promise<boolean> {
-  const { write, writeError } = surroundings;
+  const { write, writeError, resolvePath } = surroundings;
   const say = request.json ? writeError : write;
   const { tally, failures } = result;
   const plans = new Map<Failure, KeptPlan>();
@@ -168,7 +168,7 @@ async function report(
   else write(`${coverageTable(tally.coverage)}\n${remarks(tally)}${tally.summary()}\n`);
   if (missing.length > 0) say(`never happened: ${missing.join(", ")}\n`);
   // Last, since the table would push them off the screen.
-  for (const [failure, kept] of plans) say(failureReport(failure, kept));
+  for (const [failure, kept] of plans) say(failureReport(failure, kept, resolvePath(".")));
   return failures.length === 0 && missing.length === 0;
 }
 
@@ -198,7 +198,7 @@ interface Keeping {
   readonly say: (text: string) => void;
 }
 
-/** Saves the smallest plan that fails. A plan from a file is shrunk only on request, so that it stays the plan of its trace. */
+/** Saves the smallest plan that fails. A plan from a file is shrunk only on request, because its trace would not fit the smaller plan. */
 async function keepPlan(
   failure: Failure,
   { shrinkSeconds }: Request,
@@ -213,9 +213,15 @@ async function keepPlan(
     ? await shrinkFailure(original, { failure, runner, seconds, progress })
     : original;
   const path = join(failuresFolder, `${original.seed}.json`);
-  writeFile(path, formatPlan(plan));
-  say(`${nameOf(job)}: ${original.faults.length} faults, shrunk to ${plan.faults.length}\n`);
-  return { plan, path };
+  if (plan !== original)
+    say(`${nameOf(job)}: ${original.faults.length} faults, shrunk to ${plan.faults.length}\n`);
+  try {
+    writeFile(path, formatPlan(plan));
+    return { plan, path };
+  } catch (error) {
+    say(`${nameOf(job)}: its plan cannot be saved: ${(error as Error).message}\n`);
+    return { plan, path: job.kind === "plan" ? job.name : undefined };
+  }
 }
 
 /** A failure that depends on real time or memory can't be reproduced reliably, so its plan is not reduced. */

@@ -1,24 +1,29 @@
 import { relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { shellWord } from "@rstore/proto/program/shell-word";
 import { describePlanned } from "../plan/describe-fault.ts";
 import type { Plan } from "../plan/types.ts";
 import type { Coverage } from "../world/coverage.ts";
 import { nameOf } from "./job.ts";
 import type { Failure, SessionResult } from "./session.ts";
 
-const repository = fileURLToPath(new URL("../../..", import.meta.url));
 const eventsShown = 40;
 
 /** The smallest plan that fails, and its file. */
 export interface KeptPlan {
   readonly plan: Plan;
-  readonly path: string;
+  /** Undefined if the plan could not be saved. */
+  readonly path: string | undefined;
 }
 
-/** The report of a failure: the violated property, the last events, and how to reproduce it. */
-export function failureReport({ job, outcome }: Failure, kept: KeptPlan): string {
+/** The report of a failure: the violated property, the last events, and how to reproduce it from the user's folder. */
+export function failureReport({ job, outcome }: Failure, kept: KeptPlan, folder: string): string {
   const { property, message, atUs, step } = outcome.violation!;
-  const path = relative(repository, kept.path);
+  const plan = kept.path && `--plan ${shellWord(pathFrom(folder, kept.path))}`;
+  const repeats = [
+    ...(job.kind === "seed" ? [`--seed ${job.seed}`] : []),
+    ...(plan === undefined ? [] : [plan, `${plan} --trace trace.txt`]),
+  ];
+  const check = property === "deterministic" ? " --check-determinism" : "";
   const { shape, faults } = kept.plan;
   return [
     "",
@@ -31,11 +36,15 @@ export function failureReport({ job, outcome }: Failure, kept: KeptPlan): string
     ...(faults.length === 0 ? ["  no faults"] : faults.map(describePlanned)),
     "",
     "run it again:",
-    ...(job.kind === "seed" ? [`  npm run sim -- --seed ${job.seed}`] : []),
-    `  npm run sim -- --plan ${path}`,
-    `  npm run sim -- --plan ${path} --trace trace.txt`,
+    ...repeats.map((flags) => `  npm run sim -- ${flags}${check}`),
     "",
   ].join("\n");
+}
+
+/** Relative if the file is within the folder, so that a command from CI works in another checkout. */
+function pathFrom(folder: string, path: string): string {
+  const within = relative(folder, path);
+  return within.startsWith("..") ? path : within;
 }
 
 const columns = 3;

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { drawPlan } from "../plan/draw-plan.ts";
 import { formatPlan } from "../plan/plan-file.ts";
@@ -39,12 +39,14 @@ interface Fake {
   readonly runPlan?: RunPlan;
   readonly regressions?: readonly string[];
   readonly writeFile?: Surroundings["writeFile"];
+  /** The user's folder. */
+  readonly here?: string;
 }
 
 /** Runs the command with a fake run function and returns its output. */
 async function sim(
   args: string,
-  { runPlan = (plan) => resultOf(plan), regressions = [], writeFile }: Fake = {},
+  { runPlan = (plan) => resultOf(plan), regressions = [], writeFile, here = "/here" }: Fake = {},
 ) {
   const files = new Map<string, string>();
   const seeds: number[] = [];
@@ -66,7 +68,7 @@ async function sim(
     },
     progress: () => {},
     writeFile: writeFile ?? ((path, text) => files.set(path, text)),
-    resolvePath: (path) => `/here/${path}`,
+    resolvePath: (path) => join(here, path),
     regressions: () => regressions,
     failuresFolder: "/failures",
     randomSeed: () => 900_000,
@@ -183,6 +185,9 @@ test("--check-determinism fails if the second run of a seed differs", async () =
   const { code, out } = await sim("--seeds 1..5 --workers 1 --check-determinism", { runPlan });
   expect(code).toBe(1);
   expect(out).toContain("seed 2 broke deterministic");
+  // Without the flag, the same command would pass.
+  expect(out).toContain("npm run sim -- --seed 2 --check-determinism\n");
+  expect(out).toContain("npm run sim -- --plan /failures/2.json --check-determinism\n");
 });
 
 test("--require-coverage fails if an event never occurred in many runs, and prints its name", async () => {
@@ -237,6 +242,17 @@ test("a trace that cannot be written does not end with the code of a violation",
   });
 });
 
+test("a violation is reported even if its plan cannot be saved, as in a folder that belongs to root", async () => {
+  const writeFile = (): never => {
+    throw new Error("EACCES");
+  };
+  const { code, out } = await sim(`--seed ${wipingSeed}`, { runPlan: breaksOnWipe, writeFile });
+  expect(code).toBe(1);
+  expect(out).toContain("its plan cannot be saved: EACCES");
+  expect(out).toContain(`seed ${wipingSeed} broke log-matching at`);
+  expect(out).toMatch(new RegExp(`run it again:\\n  npm run sim -- --seed ${wipingSeed}\\n$`));
+});
+
 test("a reader that closes the pipe does not change the exit code", async () => {
   const main = join(import.meta.dirname, "main.ts");
   const child = spawn(process.execPath, [main, "--help"], { stdio: ["ignore", "pipe", "inherit"] });
@@ -278,6 +294,19 @@ test("a plan from a file that fails runs once, and is shrunk and saved only on r
   expect([...again.files.keys()]).toEqual([]);
   const shrunk = await sim("--regressions --shrink-seconds 60", fake);
   expect(JSON.parse(shrunk.files.get("/failures/1.json")!)).toMatchObject({ faults: [] });
+});
+
+test("the command that repeats a failure names the plan from the user's folder, and quotes it for the shell", async () => {
+  const path = join(dirname(pathOfKeptPlan()), "my plan.json");
+  writeFileSync(path, formatPlan(drawPlan(wipingSeed)));
+  const outside = await sim("--regressions", { runPlan: breaksOnWipe, regressions: [path] });
+  expect(outside.out).toContain(`--plan '${path}'\n`);
+  const within = await sim("--regressions", {
+    runPlan: breaksOnWipe,
+    regressions: [path],
+    here: dirname(path),
+  });
+  expect(within.out).toContain("--plan 'my plan.json'\n");
 });
 
 test("says how many of the requested runs were left out when the time is up", async () => {
