@@ -36,3 +36,29 @@ test("an invalid file is refused with the problem", () => {
   const unknown = { seed, shape, faults: [{ atMs: 1, fault: { kind: "flood" } }] };
   expect(() => readPlan(write(JSON.stringify(unknown)))).toThrow("flood");
 });
+
+/** A plan with this one fault, and with some fields of its shape replaced. */
+function edited(fault: object, shape: object = {}, atMs = 1): string {
+  return write(
+    JSON.stringify({ seed: 1, shape: { ...drawPlan(1).shape, ...shape }, faults: [{ atMs, fault }] }),
+  );
+}
+
+test("an edited plan is refused if a field is misspelled or missing, because it would test something else", () => {
+  const pause = { kind: "pause", slot: 0, forMs: 100 };
+  expect(readPlan(edited(pause)).faults).toHaveLength(1);
+  expect(() => readPlan(edited({ kind: "pause", slot: 0, downMs: 100 }))).toThrow(
+    "`pause` has no field `downMs`: use kind, slot, forMs",
+  );
+  expect(() => readPlan(edited({ kind: "pause", slot: 0 }))).toThrow("`pause` needs the field `forMs`");
+  expect(() => readPlan(edited(pause, { durationMs: undefined }))).toThrow(
+    "`shape` needs the field `durationMs`",
+  );
+  const weather = { stale: 0, lost: 0, delayed: 0.4, unanswered: 0 };
+  expect(() => readPlan(edited({ kind: "operator-weather", weather, forMs: 100 }))).toThrow(
+    "`operator-weather.weather` has no field `delayed`",
+  );
+  expect(() => readPlan(edited(pause, { durationMs: 500 }, 501))).toThrow(
+    "`pause` at 501 ms comes after `durationMs`",
+  );
+});

@@ -1,6 +1,7 @@
 import { readTextFile } from "@rstore/proto/program/text-file";
 import { operatorFaults } from "../operator/operator-faults.ts";
 import { faultDrawers } from "./fault-drawers.ts";
+import { fieldProblemOf } from "./plan-fields.ts";
 import type { Plan } from "./types.ts";
 import { upgradeFaultKind } from "./upgrade-faults.ts";
 
@@ -37,5 +38,8 @@ function problemOf(plan: Partial<Plan> | null): string | undefined {
       typeof atMs !== "number" ||
       !(fault?.kind === upgradeFaultKind || fault?.kind in { ...faultDrawers, ...operatorFaults }),
   );
-  return unknown === undefined ? undefined : `it has no fault ${JSON.stringify(unknown)}`;
+  if (unknown !== undefined) return `it has no fault ${JSON.stringify(unknown)}`;
+  const late = faults.find(({ atMs }) => atMs > shape.durationMs);
+  if (late !== undefined) return `\`${late.fault.kind}\` at ${late.atMs} ms comes after \`durationMs\``;
+  return fieldProblemOf(plan as Plan);
 }
