@@ -217,8 +217,8 @@ export class DisruptionRules {
 
   /**
    * Whether the learner was added after the operator began to observe. Requests for learners are not latched, so a
-   * late one can arrive between the latch of another step and its effect. That step may end the learner: the latch
-   * keeps it from getting a vote (ADR 8).
+   * late request can add one while a latched step is under way. That step may end the learner, because the operator
+   * promotes no learner until the latch is cleared (ADR 8).
    */
   #isLateLearner(id: MemberId, { sinceUs }: Basis): boolean {
     return this.#parts.truth.isLearnerAddedSince(id, sinceUs);
