@@ -49,7 +49,7 @@ export interface SlotScenario {
   /** The problems in the status of a member. */
   readonly problems?: readonly string[];
   readonly kept?: boolean;
-  /** `none`, `deleting`, `lost`, `unbound`, or a uid. A `local` one can't be attached elsewhere. */
+  /** `none`, `deleting`, `lost`, `unbound`, or one of the uids `new`, `restored` and `kept-N`. A `local` one can't be attached elsewhere. */
   readonly claim?: string;
   /** Seconds since a `deleting` claim was deleted; absent: long ago. */
   readonly deleted?: number;

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { type Document, parseAllDocuments } from "yaml";
 import { describeStep } from "../../testing/describe-step.ts";
 import { inputFromScenario, type Scenario } from "../../testing/scenario.ts";
-import { unknownFields } from "../../testing/unknown-fields.ts";
+import { unknownFields, unknownValues } from "../../testing/unknown-fields.ts";
 import { statusFrom } from "../status/status.ts";
 import type { PlanInput } from "./observation.ts";
 import { plan } from "./plan.ts";
@@ -20,12 +20,12 @@ const healthy =
   /^(True Serving: (\d) of \2 voters are alive and caught up|False Settled: .*|False FullStrength: [^;]*)$/;
 const isUpdate = process.env.UPDATE_PLANS === "1";
 
-for (const name of globSync("*.yaml", { cwd: folder }).sort()) {
+for (const name of globSync("*.{yaml,yml}", { cwd: folder }).sort()) {
   const path = join(folder, name);
-  const documents = parseGolden(readFileSync(path, "utf8"));
-  const cases = documents.map((document) => {
+  const documents = parseGolden(name, readFileSync(path, "utf8"));
+  const cases = documents.map((document, at) => {
     const { title, given, ...golden } = document.toJS() as { title: string; given: Scenario };
-    const actual = planned(given);
+    const actual = naming(`${name}, case ${at + 1} (${title})`, () => planned(given));
     for (const [key, value] of Object.entries(actual)) {
       if (value === undefined) document.delete(key);
       else document.set(key, document.createNode(value));
@@ -36,6 +36,7 @@ for (const name of globSync("*.yaml", { cwd: folder }).sort()) {
   describe(`plan ${name}`, () => {
     it.each(cases)("$title", ({ given, golden, actual }) => {
       expect(unknownFields(given), "operator/testing/scenario.ts has the fields of `given`").toEqual([]);
+      expect(unknownValues(given)).toEqual([]);
       if (!isUpdate)
         expect(actual, "if the difference is intended, UPDATE_PLANS=1 writes it").toEqual(golden);
     });
@@ -79,11 +80,21 @@ function frozen<T>(value: T): T {
   return Object.freeze(value);
 }
 
-function parseGolden(text: string): Document[] {
+/** Cases are planned before any test runs, so vitest can't say which of them has thrown. */
+function naming<T>(place: string, work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    throw new Error(`${place}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Leaves out empty documents, such as the one after a last `---`. */
+function parseGolden(name: string, text: string): Document[] {
   const documents = parseAllDocuments(text);
-  if (!Array.isArray(documents)) return [];
-  for (const { errors } of documents) if (errors[0] !== undefined) throw errors[0];
-  return documents;
+  for (const { errors } of documents)
+    if (errors[0] !== undefined) throw new Error(`${name}: ${errors[0].message}`);
+  return documents.filter((document) => document.toJS() !== null);
 }
 
 function printGolden(documents: readonly Document[]): string {
