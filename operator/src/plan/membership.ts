@@ -5,6 +5,7 @@ import { type Outcome, type Proposal, progress } from "./outcome.ts";
 import { canChange, canLose } from "./quorum-guard.ts";
 import type { ChangeMembership, Step } from "./step.ts";
 import {
+  hasLastingCopy,
   isConfigured,
   isDataGoing,
   isNodeLost,
@@ -54,7 +55,7 @@ export function planLearners(goal: Goal): Outcome {
     .map((slot) => newcomerAt(goal, slot))
     .filter((id) => id !== undefined && !kept.includes(id)) as MemberId[];
   const isSame = added.length === 0 && kept.length === view.learners.length;
-  if (isSame) return {};
+  if (isSame) return explainUnwantedLearners(goal);
   const dropped = view.learners.filter(({ id }) => !kept.includes(id)).map(({ id }) => id);
   const parts = [
     added.length > 0 ? `add learners: ${describeMembers(view, added)}` : "",
@@ -68,6 +69,19 @@ export function planLearners(goal: Goal): Outcome {
   return { steps: [step], findings: [progress("ChangingMembers", reason)] };
 }
 
+function explainUnwantedLearners({ view, wanted }: Goal): Outcome {
+  const unwanted = view.learners.map(({ id }) => id).filter((id) => view.slotOf(id)! >= wanted);
+  if (unwanted.length === 0) return {};
+  const message = `learners that are no longer wanted stay until a voter has a volume that was not deleted: ${describeMembers(view, unwanted)}`;
+  return { findings: [progress("ChangingMembers", message)] };
+}
+
+/** Whether the learner runs on a volume that outlives its pod, and no voter does. */
+function hasLastCopy(view: View, id: MemberId): boolean {
+  const slot = view.slotHolding(id);
+  return slot !== undefined && reportedId(slot) === id && !isDataGoing(slot) && !hasLastingCopy(view);
+}
+
 /** Whether the slot may get a new member. A lost voter is replaced only in automatic mode. */
 function isNewcomerWelcome({ view }: Goal, slot: number): boolean {
   return view.voterAt(slot) === undefined || view.input.spec.replacementMode === "Automatic";
@@ -76,7 +90,8 @@ function isNewcomerWelcome({ view }: Goal, slot: number): boolean {
 function isLearnerKept(goal: Goal, learner: ConfiguredMember): boolean {
   const { view } = goal;
   const slot = view.slotOf(learner.id);
-  if (slot === undefined || slot >= goal.wanted || !isNewcomerWelcome(goal, slot)) return false;
+  if (slot === undefined || !isNewcomerWelcome(goal, slot)) return false;
+  if (slot >= goal.wanted && !hasLastCopy(view, learner.id)) return false;
   const observed = view.slot(slot);
   if (observed === undefined) return learner.active;
   if (observed.report.kind === "damaged" || isStaleDisk(view, observed)) return false;

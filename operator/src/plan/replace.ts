@@ -188,7 +188,9 @@ function noLastingCopy(view: View): Finding {
   const problem =
     "the volumes of all live voters were deleted while in use, and the data is lost when their pods end";
   const size = view.voters.length;
-  const isGrowing = view.input.spec.replicas > size || view.learners.length > 0;
+  const { replicas } = view.input.spec;
+  const isGrowing =
+    replicas > size || view.learners.some(({ id }) => (view.slotOf(id) ?? replicas) < replicas);
   const advice =
     size < VOTERS_MAX
       ? `raise spec.replicas to ${size + 1}`

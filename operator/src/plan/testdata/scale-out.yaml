@@ -440,3 +440,37 @@ given:
   slots: [ { says: member a }, { says: silent 5, replica: none, claim: restored } ]
 steps:
   - "recordScaleOut null # the scale-out has ended, and nothing is left to clean up"
+---
+title: "the number is set back while the only voter runs on a deleted claim: the learner with the last lasting copy stays"
+given:
+  spec: { replicas: 1 }
+  status: { scaleOut: { generation: 1, target: 3, from: 1, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b c }
+  slots: [ { says: member a, claim: deleting }, { says: member b }, { says: member c } ]
+steps: []
+conditions:
+  Progressing: "True ChangingMembers: learners that are no longer wanted stay until a voter has a volume that was not deleted: b (slot 1), c (slot 2)"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
+---
+title: "the number is set back while all voters run on deleted claims: the learner stays, and the status asks for the number again"
+given:
+  spec: { replicas: 3 }
+  status: { scaleOut: { generation: 1, target: 4, from: 3, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a b c, learners: d }
+  slots: [ { says: member a, claim: deleting }, { says: member b, claim: deleting }, { says: member c, claim: deleting }, { says: member d } ]
+steps: []
+conditions:
+  Progressing: "True ChangingMembers: learners that are no longer wanted stay until a voter has a volume that was not deleted: d (slot 3)"
+  Degraded: "True QuorumAtRisk: the volumes of all live voters were deleted while in use, and the data is lost when their pods end. Don't delete these pods: raise spec.replicas to 4"
+---
+title: "the number is set back while the only voter runs on a deleted claim: learners without a pod or a lasting volume are removed"
+given:
+  spec: { replicas: 1 }
+  status: { scaleOut: { generation: 1, target: 3, from: 1, startedTime: "1970-01-01T02:46:00.000Z", givenUp: 0, keptClaims: [] } }
+  configuration: { voters: a, learners: b c, dead: c }
+  slots: [ { says: member a, claim: deleting }, { says: member b, claim: deleting }, { replica: Unschedulable } ]
+steps:
+  - "changeMembership @10 voters a # remove learners that are lost or not wanted: b (slot 1), c (slot 2)"
+conditions:
+  Progressing: "True ChangingMembers: remove learners that are lost or not wanted: b (slot 1), c (slot 2)"
+  Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
