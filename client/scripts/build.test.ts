@@ -151,20 +151,12 @@ describe("the built package", { timeout: 120_000 }, () => {
   });
 
   // `tsc --init` sets exactOptionalPropertyTypes.
-  it("has types that allow undefined for an option, except for a condition or the keys of a call", async () => {
+  it("has types for options and values that fit where those of 0.1.0 did", async () => {
     const text = `
-      import type * as rstore from "@rstore/client";
-      type Strict<T> = { [K in keyof T]-?: {} extends Pick<T, K> ? (Record<K, undefined> extends Pick<T, K> ? never : K) : never }[keyof T];
-      type Options =
-        | rstore.ClientOptions | rstore.TlsOptions | rstore.PutOptions | rstore.DeleteOptions | rstore.RangePagesOptions
-        | rstore.DeletePagesOptions | rstore.ScanOptions | rstore.WatchOptions | rstore.TransactOptions | rstore.LeaseOptions
-        | rstore.LockOptions | rstore.ElectionOptions | rstore.CacheOptions | rstore.TxnPut | rstore.Txn
-        | NonNullable<Parameters<rstore.Client["status" | "hash" | "listMembers"] | rstore.Queue["length"]>[0]>
-        | NonNullable<Parameters<rstore.Transaction["put" | "putJson"] | typeof rstore.leaders>[2]>;
-      type AllStrict<T> = T extends unknown ? Strict<T> : never;
-      export const strict: Record<AllStrict<Options>, true> = {
-        expectedModRevision: true, compares: true, key: true, prefix: true, rangeEnd: true, toEnd: true, value: true,
-      };`;
+      import type { CallOptions, ClientOptions, KeyValue } from "@rstore/client";
+      export const narrow = (options: CallOptions): { timeoutMs?: number; signal?: AbortSignal } => options;
+      export const timeout = (options: Required<ClientOptions>): number => options.timeoutMs;
+      export const changed = (old: KeyValue, value: Uint8Array): KeyValue => ({ ...old, value });`;
     expect(await compile({ "exact.ts": text }, "--module", "nodenext", "--exactOptionalPropertyTypes")).toBe(
       "",
     );

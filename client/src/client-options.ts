@@ -10,47 +10,44 @@ export interface ClientOptions {
   /** Client URLs of one or more replicas. The client learns the other members from them. */
   readonly endpoints: readonly string[];
   /** The timeout of a call, including its retries. 5 s by default. */
-  readonly timeoutMs?: number | undefined;
+  readonly timeoutMs?: number;
   /** If no part of its answer arrives within this time, a read is tried on another replica, which gets twice the time. */
-  readonly readAttemptTimeoutMs?: number | undefined;
+  readonly readAttemptTimeoutMs?: number;
   /** After this time without a connection, a call is tried again. 2 s by default. A connection that opens later is still used. */
-  readonly connectTimeoutMs?: number | undefined;
+  readonly connectTimeoutMs?: number;
   /**
    * Learn the members of the cluster, so that the client keeps working when the given endpoints are replaced. On by
    * default.
    */
-  readonly discover?: boolean | undefined;
+  readonly discover?: boolean;
   /**
    * Send a write again if its response was lost. The cluster applies it only once. This needs a session, which the
    * first write opens with an additional request. On by default. Without it, or if the replicas are too old for
    * sessions, such a write fails with outcome "unknown".
    */
-  readonly exactlyOnce?: boolean | undefined;
-  readonly tls?: TlsOptions | undefined;
+  readonly exactlyOnce?: boolean;
+  readonly tls?: TlsOptions;
   /** The user and password, or a token. */
-  readonly auth?: Auth | undefined;
-  readonly batchMaxOperations?: number | undefined;
-  readonly batchMaxBytes?: number | undefined;
+  readonly auth?: Auth;
+  readonly batchMaxOperations?: number;
+  readonly batchMaxBytes?: number;
   /** Requests in progress at once, separately for writes and for each kind of read. */
-  readonly inflightMaxRequests?: number | undefined;
+  readonly inflightMaxRequests?: number;
   /** Calls that may wait in this client, separately for writes and for each kind of read. */
-  readonly queueMaxOperations?: number | undefined;
+  readonly queueMaxOperations?: number;
   /** Receives the calls and requests as spans; see `@rstore/client/tracing`. */
-  readonly tracing?: ClientTracing | undefined;
+  readonly tracing?: ClientTracing;
   /**
    * Watches, scans, caches, `lead`, `take` and waits for a lock outlast an outage without an error. This function gets
    * the cause after some seconds, and again every 30 s. It gets undefined when they are served again. An error that the
    * function throws is an uncaught exception.
    */
-  readonly onOutage?: ((error: Error | undefined) => void) | undefined;
+  readonly onOutage?: (error: Error | undefined) => void;
 }
 
-type LimitName = Exclude<
-  keyof ClientOptions,
-  "connectTimeoutMs" | "tls" | "auth" | "endpoints" | "tracing" | "onOutage"
+export type ClientLimits = Required<
+  Omit<ClientOptions, "connectTimeoutMs" | "tls" | "auth" | "endpoints" | "tracing" | "onOutage">
 >;
-
-export type ClientLimits = { readonly [Name in LimitName]: NonNullable<ClientOptions[Name]> };
 
 const defaults: ClientLimits = {
   timeoutMs: 5_000,

@@ -95,7 +95,7 @@ describe("a client over TLS", () => {
 
   test.each([
     ["without the final dot of its host, which servers in Go refuse (RFC 6066 §3)", {}],
-    ["by its host if the option servername is undefined", { servername: undefined }],
+    ["by its host if the option servername is undefined", { servername: undefined as never }],
   ])("names a server %s", async (_how, more) => {
     const lookup = vi.spyOn(dns, "lookup").mockImplementation((...args: unknown[]) => {
       process.nextTick(args.at(-1) as () => void, null, [{ address: "127.0.0.1", family: 4 }]);

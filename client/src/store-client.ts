@@ -30,8 +30,7 @@ export function connectFor({ auth }: Pick<ClientOptions, "auth">, connect: Conne
   return auth === undefined ? checked : connectAs(auth, checked);
 }
 
-type ListOptions = CallOptions &
-  Pick<ReadOptions, "consistency"> & { readonly endpoint?: string | undefined };
+type ListOptions = CallOptions & Pick<ReadOptions, "consistency"> & { readonly endpoint?: string };
 
 /** The methods of a client that do not depend on its environment. */
 export class StoreClient extends Keyspace {
@@ -70,9 +69,7 @@ export class StoreClient extends Keyspace {
   }
 
   /** The state of the replica at `endpoint`, or of any replica. */
-  async status(
-    options: CallOptions & { readonly endpoint?: string | undefined } = {},
-  ): Promise<ReplicaStatus> {
+  async status(options: CallOptions & { readonly endpoint?: string } = {}): Promise<ReplicaStatus> {
     refuseNullOptions(options, "status");
     const response = await this.calls.unary(
       MaintenanceService.method.status,
@@ -87,10 +84,7 @@ export class StoreClient extends Keyspace {
    * compacted revision.
    */
   async hash(
-    options: CallOptions & {
-      readonly endpoint?: string | undefined;
-      readonly revision?: bigint | undefined;
-    } = {},
+    options: CallOptions & { readonly endpoint?: string; readonly revision?: bigint } = {},
   ): Promise<HashResult> {
     refuseNullOptions(options, "hash");
     const response = await this.calls.unary(

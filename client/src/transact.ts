@@ -104,14 +104,14 @@ export class Transaction {
   }
 
   /** Adds a write. All writes are applied together when the function has returned. */
-  put(key: BytesLike, value: BytesLike, options: { readonly lease?: LeaseLike | undefined } = {}): void {
+  put(key: BytesLike, value: BytesLike, options: { readonly lease?: LeaseLike } = {}): void {
     checkNames(options, "the options of tx.put");
     const own = ownBytes(key, "key");
     const put = { ...options, type: "put", key: own, value: ownBytes(value, "value") } as const;
     this.#write(own, put);
   }
 
-  putJson(key: BytesLike, value: unknown, options: { readonly lease?: LeaseLike | undefined } = {}): void {
+  putJson(key: BytesLike, value: unknown, options: { readonly lease?: LeaseLike } = {}): void {
     this.put(key, jsonField(value), options);
   }
 

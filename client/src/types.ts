@@ -1,5 +1,3 @@
-// Options allow undefined for programs with exactOptionalPropertyTypes. Conditions, keys and values don't: there the
-// compiler should notice a missing value, which would drop the condition or select other keys.
 import type { RstoreError } from "./errors.ts";
 
 /** Text is encoded as UTF-8. */
@@ -15,13 +13,13 @@ export type BytesLike = Bytes | ArrayBuffer | DataView;
 export type Consistency = "linearizable" | "serializable";
 
 export interface TlsOptions {
-  readonly ca?: string | Uint8Array | undefined;
-  readonly cert?: string | Uint8Array | undefined;
-  readonly key?: string | Uint8Array | undefined;
+  readonly ca?: string | Uint8Array;
+  readonly cert?: string | Uint8Array;
+  readonly key?: string | Uint8Array;
   /** The password of an encrypted `key`. */
-  readonly passphrase?: string | undefined;
+  readonly passphrase?: string;
   /** The host name in the certificates of the replicas, if the endpoints have another one. No IP address. */
-  readonly servername?: string | undefined;
+  readonly servername?: string;
 }
 
 /** Identifies the user, for stores with access control. A client certificate (`tls`) can take its place. */
@@ -32,26 +30,26 @@ export type Auth =
 
 export interface CallOptions {
   /** The timeout of the call, including its retries. The client's timeoutMs by default. */
-  readonly timeoutMs?: number | undefined;
+  readonly timeoutMs?: number;
   /**
    * Identifies the call in the logs of the replicas. Such a call is sent in a request of its own. At most 64 letters,
    * digits and ._:/+=@- are allowed. By default each request gets a generated id, which errors contain.
    */
-  readonly requestId?: string | undefined;
+  readonly requestId?: string;
   /** Cancels the call. A write that was already sent ends with outcome "unknown". */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 export interface ReadOptions extends CallOptions {
   /** linearizable by default. */
-  readonly consistency?: Consistency | undefined;
+  readonly consistency?: Consistency;
   /** Read the state at this revision instead of the newest. */
-  readonly revision?: bigint | undefined;
+  readonly revision?: bigint;
   /**
    * Wait until the member has reached this revision. With it, a serializable read returns the client's own earlier
    * writes.
    */
-  readonly minRevision?: bigint | undefined;
+  readonly minRevision?: bigint;
 }
 
 export interface KeyValue {
@@ -83,9 +81,9 @@ export type LeaseLike = bigint | { readonly id: bigint };
 
 export interface PutOptions extends CallOptions {
   /** Delete the key when this lease ends. Without this option, the key is detached from its present lease. */
-  readonly lease?: LeaseLike | undefined;
+  readonly lease?: LeaseLike;
   /** Return the previous key-value. */
-  readonly previous?: boolean | undefined;
+  readonly previous?: boolean;
   /** Compare-and-set: put only if the key has this mod revision. 0n: only if the key does not exist. */
   readonly expectedModRevision?: bigint;
 }
@@ -115,11 +113,11 @@ export interface KeySelection {
 
 export interface RangeOptions extends ReadOptions, KeySelection {
   /** The maximum number of keys. By default, as many as fit into a response. */
-  readonly limit?: number | undefined;
+  readonly limit?: number;
   /** Descending key order. */
-  readonly reverse?: boolean | undefined;
-  readonly keysOnly?: boolean | undefined;
-  readonly countOnly?: boolean | undefined;
+  readonly reverse?: boolean;
+  readonly keysOnly?: boolean;
+  readonly countOnly?: boolean;
 }
 
 export interface RangeResult {
@@ -135,7 +133,7 @@ export interface RangeResult {
 
 export interface RangePagesOptions extends RangeOptions {
   /** The number of keys per page. By default, as many as fit into a response. */
-  readonly pageSize?: number | undefined;
+  readonly pageSize?: number;
 }
 
 export interface DeleteOptions extends CallOptions {
@@ -146,7 +144,7 @@ export interface DeleteOptions extends CallOptions {
   /** Delete the keys from `key` to the end of the store. */
   readonly toEnd?: boolean;
   /** Return the deleted key-values. */
-  readonly previous?: boolean | undefined;
+  readonly previous?: boolean;
   /** Delete a single key only if it has this mod revision. */
   readonly expectedModRevision?: bigint;
 }
@@ -154,7 +152,7 @@ export interface DeleteOptions extends CallOptions {
 /** The keys with a prefix, or the keys from `key` up to `rangeEnd` or, with `toEnd`, to the end of the store. */
 export interface DeletePagesOptions extends CallOptions, KeyTarget {
   /** Return the deleted key-values. */
-  readonly previous?: boolean | undefined;
+  readonly previous?: boolean;
 }
 
 export interface DeleteResult {
@@ -222,12 +220,12 @@ export type TxnPut = {
   readonly type: "put";
   readonly key: BytesLike;
   readonly value?: BytesLike;
-  readonly previous?: boolean | undefined;
-  readonly lease?: LeaseLike | undefined;
+  readonly previous?: boolean;
+  readonly lease?: LeaseLike;
   /** Keep the value of the key, which must exist, and change only its lease. Not allowed with `value`. */
-  readonly keepValue?: boolean | undefined;
+  readonly keepValue?: boolean;
   /** Keep the lease of the key, which must exist. Not allowed with `lease`. */
-  readonly keepLease?: boolean | undefined;
+  readonly keepLease?: boolean;
 };
 export type TxnGet = { readonly type: "get"; readonly key: BytesLike } & Pick<ReadOptions, "revision">;
 export type TxnRange = { readonly type: "range" } & Omit<RangeOptions, keyof ReadOptions>;
@@ -245,8 +243,8 @@ export interface Txn<
 > {
   /** `success` runs only if all of these hold. They see the state before the transaction. */
   readonly compares?: readonly Compare[];
-  readonly success?: Success | undefined;
-  readonly failure?: Failure | undefined;
+  readonly success?: Success;
+  readonly failure?: Failure;
 }
 
 interface TxnOperationResults {
@@ -287,10 +285,10 @@ export type TxnResult<
 
 export interface TransactOptions {
   /** The timeout for all attempts. The client's timeoutMs by default. */
-  readonly timeoutMs?: number | undefined;
-  readonly signal?: AbortSignal | undefined;
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
   /** The maximum number of times that the function is called; 50 by default. */
-  readonly attemptsMax?: number | undefined;
+  readonly attemptsMax?: number;
 }
 
 export interface LeaseOptions extends CallOptions {
@@ -298,32 +296,32 @@ export interface LeaseOptions extends CallOptions {
    * The lease ends when the cluster has not heard from the client for this time. 10 s by default. A replica may raise
    * it to its minimum.
    */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
 }
 
 export interface ScanOptions extends KeySelection {
-  readonly signal?: AbortSignal | undefined;
-  readonly keysOnly?: boolean | undefined;
+  readonly signal?: AbortSignal;
+  readonly keysOnly?: boolean;
   /** Descending key order. */
-  readonly reverse?: boolean | undefined;
+  readonly reverse?: boolean;
   /** Read the state at this revision instead of the newest. */
-  readonly revision?: bigint | undefined;
+  readonly revision?: bigint;
 }
 
 export interface WatchOptions {
   /** Ends the watch. The loop then throws an error with the reason "canceled", whose `cause` is `signal.reason`. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
   /** First return the present keys as puts. Not allowed with startRevision. */
-  readonly current?: boolean | undefined;
+  readonly current?: boolean;
   /**
    * The first revision to return. By default, the watch starts with the changes that are new to its replica. If that
    * replica lags, they include writes that were acknowledged before.
    */
-  readonly startRevision?: bigint | undefined;
+  readonly startRevision?: bigint;
   /** Return the key-value before each change, if it is not compacted. */
-  readonly previous?: boolean | undefined;
+  readonly previous?: boolean;
   /** Return only puts, or only deletes. */
-  readonly only?: "puts" | "deletes" | undefined;
+  readonly only?: "puts" | "deletes";
 }
 
 /** A change of a key. */

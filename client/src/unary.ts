@@ -30,7 +30,7 @@ export interface UnaryOptions<O extends DescMessage> {
   /** The call must not wait behind large requests or responses. It may be sent twice for that. */
   readonly isUrgent?: boolean;
   readonly timeoutMs: number;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
   /** Chooses the endpoint of each attempt. `lastError` is that of the attempt before. */
   readonly pick: (nowMs: number, lastError?: AttemptError) => Endpoint;
   /** Only the chosen endpoint can answer. */
@@ -43,7 +43,7 @@ export interface UnaryOptions<O extends DescMessage> {
   readonly unknownAdvice?: string;
   readonly header: (response: MessageShape<O>) => ResponseHeader | undefined;
   /** Generated if it is missing. */
-  readonly requestId?: string | undefined;
+  readonly requestId?: string;
   readonly tracing?: ClientTracing | undefined;
 }
 
@@ -166,7 +166,7 @@ async function callUntilDone<I extends DescMessage, O extends DescMessage>(
   }
 }
 
-function throwIfCanceled(options: { signal?: AbortSignal | undefined; write: boolean }, sent: boolean): void {
+function throwIfCanceled(options: { signal?: AbortSignal; write: boolean }, sent: boolean): void {
   if (options.signal?.aborted !== true) return;
   throw new RstoreError("canceled", "the call was canceled by the caller", {
     outcome: sent && options.write ? "unknown" : "not-applied",

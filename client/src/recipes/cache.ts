@@ -8,12 +8,12 @@ import { checkNames } from "../known-names.ts";
 import type { BytesLike, KeyValue, WatchEvent } from "../types.ts";
 
 export interface CacheOptions {
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
   /**
    * Receives the first keys, and then the changes, after the cache contains them. An error for the first keys makes
    * `open` fail. A later error is an uncaught exception, as that of an event listener is, and the cache goes on.
    */
-  readonly onChange?: ((events: readonly WatchEvent[]) => void) | undefined;
+  readonly onChange?: (events: readonly WatchEvent[]) => void;
 }
 
 /**

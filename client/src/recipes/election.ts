@@ -67,7 +67,7 @@ export async function lead<T>(
 export function leaders(
   store: Keyspace,
   name: string,
-  options: { readonly signal?: AbortSignal | undefined } = {},
+  options: { readonly signal?: AbortSignal } = {},
 ): AsyncGenerator<string | undefined, void, undefined> {
   const stopping = new AbortController();
   return stoppable(followLeaders(store, name, options, stopping.signal), stopping);
@@ -76,7 +76,7 @@ export function leaders(
 async function* followLeaders(
   store: Keyspace,
   name: string,
-  options: { readonly signal?: AbortSignal | undefined },
+  options: { readonly signal?: AbortSignal },
   stopped: AbortSignal,
 ): AsyncGenerator<string | undefined, void, undefined> {
   storeField(store);

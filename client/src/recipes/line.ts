@@ -16,9 +16,9 @@ import { whileHeld } from "./while-held.ts";
 
 export interface TurnOptions {
   /** The turn ends if the cluster has not heard from this process for this time. 10 s by default. */
-  readonly ttlMs?: number | undefined;
+  readonly ttlMs?: number;
   /** Stops waiting for the turn, and also aborts the signal of the task. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 export interface LockOptions extends TurnOptions {
@@ -26,7 +26,7 @@ export interface LockOptions extends TurnOptions {
    * Fail with the reason "deadline-exceeded" if the turn has not come after this time. The task may take longer. With 0,
    * fail only if another client is first in the line.
    */
-  readonly waitMs?: number | undefined;
+  readonly waitMs?: number;
 }
 
 interface TurnParts extends Pick<Turn, "token" | "signal"> {

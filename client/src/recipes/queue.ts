@@ -88,7 +88,7 @@ export class Queue {
   }
 
   /** The number of jobs that wait or are being processed. */
-  async length(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<number> {
+  async length(options: { readonly signal?: AbortSignal } = {}): Promise<number> {
     return Number((await this.#store.range({ prefix: "job/", countOnly: true, ...options })).count);
   }
 
