@@ -84,17 +84,20 @@ describe("examples/chat", () => {
       return resolve;
     }
 
-    it("shows a message that is sent after a page has read the history, and before its stream begins", async () => {
+    it("shows what is sent and deleted after a page has read the history, and before its stream begins", async () => {
       const { url } = await ChatServer.start(cluster());
       const pia = await (await ChatPage.open(browsers[0]!, url)).signUp("pia");
       const rex = await (await ChatPage.open(browsers[1]!, url)).signUp("rex");
       await Promise.all([pia.writeTo("rex"), rex.writeTo("pia")]);
-      await rex.send("first");
-      await expect.poll(() => pia.texts()).toEqual(["first"]);
+      for (const text of ["first", "mistake"]) await rex.send(text);
+      await expect.poll(() => pia.texts()).toEqual(["first", "mistake"]);
 
       const release = await holdStreams(pia);
       await pia.page.reload();
-      await expect.poll(() => pia.texts()).toEqual(["first"]);
+      await expect.poll(() => pia.texts()).toEqual(["first", "mistake"]);
+      rex.page.on("dialog", (dialog) => dialog.accept());
+      await rex.page.getByRole("button", { name: "Delete", exact: true }).nth(1).click();
+      await expect.poll(() => rex.texts()).toEqual(["first"]);
       await rex.send("second");
       await rex.page.locator("#conversations").getByText("second").waitFor();
       release();

@@ -12,6 +12,7 @@ export class ConversationView {
   readonly #messages = new Map<number, Message>();
   readonly #deleted = new Set<number>();
   #hasEarlier = false;
+  #loading = Promise.resolve();
 
   constructor(partner: string, connection: Connection, outbox: Outbox) {
     this.partner = partner;
@@ -21,21 +22,35 @@ export class ConversationView {
 
   /** Loads the messages before the oldest one that is shown. */
   loadEarlier(): Promise<void> {
-    const before = Math.min(...this.#messages.keys());
-    return this.#load(Number.isFinite(before) ? before : 0);
+    return this.#inTurn(async () => {
+      const before = Math.min(...this.#messages.keys());
+      this.#add(await this.#read(Number.isFinite(before) ? before : 0));
+    });
   }
 
-  loadNewest(): Promise<void> {
-    return this.#load(0);
+  /** Replaces the messages by the newest ones. Adding them would keep deleted messages, and could leave a gap. */
+  reload(): Promise<void> {
+    return this.#inTurn(async () => {
+      const outdated = [...this.#messages.keys()];
+      const newest = await this.#read(0);
+      for (const number of outdated) this.#messages.delete(number);
+      this.#add(newest);
+    });
   }
 
-  async #load(before: number): Promise<void> {
+  /** Otherwise a slow response could add outdated messages after a reload. */
+  #inTurn(load: () => Promise<void>): Promise<void> {
+    this.#loading = this.#loading.then(load, load);
+    return this.#loading;
+  }
+
+  async #read(before: number): Promise<readonly Message[]> {
     const request = { partner: this.partner, before };
     const { messages } = await this.#connection.call((chat, options) => chat.getHistory(request, options));
     // The stream does not return the messages that were sent before it began.
     for (const message of messages) this.#outbox.remove(message);
     this.#hasEarlier = messages.length > 0 && messages[0]!.number > 1;
-    this.#add(messages);
+    return messages;
   }
 
   /** Responses may overlap with the history, so each message is identified by its number. */

@@ -37,8 +37,8 @@ async function run(token: string): Promise<void> {
         apply(changes);
         if (hasBegun || changes.revision === 0n) continue;
         hasBegun = true;
-        // A message that was sent after the history was read, and before the stream began, is in neither of them.
-        void view?.loadNewest().then(show);
+        // A change after the history was read, and before the stream began, is in neither of them.
+        void view?.reload().then(show);
       }
     } catch (error) {
       if (ConnectError.from(error).code !== Code.OutOfRange) break;
