@@ -12,6 +12,7 @@ import { type BuildOptions, build } from "esbuild";
 import { browserOptions, clientOptions, programOptions, repositoryRoot } from "./bundle-options.ts";
 import { consoleInside } from "./console-inside.ts";
 import { lmdbBeside } from "./lmdb-beside.ts";
+import { programName, writeEntry } from "./write-entry.ts";
 import { writeLicenses } from "./write-licenses.ts";
 import { commonJsFolder, writeModuleType, writePackage } from "./write-package.ts";
 
@@ -42,6 +43,11 @@ function folderOf(name: string): string {
   return values.out ?? join(repositoryRoot, name, "dist");
 }
 
+function completeForImage(folder: string): void {
+  writeModuleType(folder);
+  writeEntry(folder);
+}
+
 const targets: Readonly<Record<string, Target>> = {
   client: {
     options: {
@@ -58,14 +64,14 @@ const targets: Readonly<Record<string, Target>> = {
   },
   replica: {
     options: {
-      entryPoints: { main: "replica/src/main.ts" },
+      entryPoints: { [programName]: "replica/src/main.ts" },
       // A module that is imported dynamically becomes a file of its own, which is loaded only when it is needed.
       splitting: true,
       plugins: [...programOptions.plugins, lmdbBeside(folderOf("replica")), consoleInside()],
     },
-    after: writeModuleType,
+    after: completeForImage,
   },
-  operator: { options: { entryPoints: { main: "operator/src/main.ts" } }, after: writeModuleType },
+  operator: { options: { entryPoints: { [programName]: "operator/src/main.ts" } }, after: completeForImage },
 };
 
 // An image keeps the permissions of these files, and a pod runs as another user and group.
