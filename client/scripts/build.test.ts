@@ -150,7 +150,7 @@ describe("the built package", { timeout: 120_000 }, () => {
     expect(await compile({ "plain.ts": load }, ...withLib("es2022,dom"))).toBe("");
   });
 
-  // `tsc --init` sets exactOptionalPropertyTypes.
+  // Projects made by `tsc --init` use exactOptionalPropertyTypes. With it, adding `| undefined` to an option breaks these lines.
   it("has types for options and values that fit where those of 0.1.0 did", async () => {
     const text = `
       import type { CallOptions, ClientOptions, KeyValue } from "@rstore/client";

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { programName, writeEntry } from "./write-entry.ts";
 import { writeModuleType } from "./write-package.ts";
 
-/** As in a container, the program is the first process of its namespace. */
+/** Options of `unshare` that run a program as process 1, as a container does. */
 const asFirst = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child"];
 const isPossible = spawnSync("unshare", [...asFirst, "true"]).status === 0;
 

@@ -15,8 +15,8 @@ await import("./${programName}.js");
 `;
 
 /**
- * Writes `main.js`, which handles signals until the program does. The first process of a container ignores signals without a
- * handler, and Node.js compiles a whole bundle before it runs the first line.
+ * Writes `main.js`, which installs handlers for SIGINT and SIGTERM and then loads the bundle. Process 1 of a container ignores
+ * signals that have no handler. A handler in the bundle would come too late, because Node.js first compiles the whole file.
  */
 export function writeEntry(folder: string): void {
   writeFileSync(join(folder, "main.js"), entry);

@@ -30,6 +30,6 @@ export function stoppable<T>(
     return: stopFirst(generator.return),
     throw: stopFirst(generator.throw),
   };
-  // An assignment throws if a program has frozen the prototype of generators.
+  // Not Object.assign, which throws if the application has frozen the prototype of generators.
   return Object.defineProperties(generator, Object.getOwnPropertyDescriptors(methods));
 }

@@ -70,7 +70,7 @@ export const simulated = {
     },
     { token: timers, instead: "use the clock that is handed in" },
   ] satisfies BannedToken[],
-  /** The Node.js modules that it may import. */
+  /** The Node.js modules that simulated code may import. */
   modules: ["node:buffer", "node:crypto", "node:path", "node:util", "node:zlib"],
 };
 

@@ -73,7 +73,7 @@ async function expectNoRecovery(cluster: Cluster, advice: string): Promise<void>
   expect(ended).toMatchObject({ code: 4, stderr: expect.stringContaining(advice) });
 }
 
-it("a member keeps the writes that two restored disks lack, until the original disks are back (B2)", {
+it("a member with newer writes refuses two restored disks, and rejoins when the original disks are back (B2)", {
   timeout: 240_000,
 }, async () => {
   const cluster = await clusterForTest(3, { settings });
@@ -132,7 +132,7 @@ it("a member keeps the writes that two restored disks lack, until the original d
   expect(await cluster.client().getText("newer")).toBe("kept");
 });
 
-it("a member that has never met the restored disks keeps its writes, whatever term they use and however they send (B2)", {
+it("a member refuses restored disks at first contact, even if they repeat a term or offer a snapshot (B2)", {
   timeout: 240_000,
 }, async () => {
   const cluster = await clusterForTest(3, { settings });

@@ -10,7 +10,7 @@ export type KubeErrorCode =
   | "invalid"
   /** The object has a field that its definition lacks. Only a strict request is refused for that. */
   | "unknown-field"
-  /** A right is missing, or a quota or an admission webhook denies the request. */
+  /** The operator lacks a permission, a quota is exceeded, or an admission webhook has denied the request. */
   | "forbidden"
   /** The namespace is being deleted, and nothing can be created in it. */
   | "namespace-terminating"

@@ -7,8 +7,8 @@ export interface Landmark<Position extends number | bigint> {
 }
 
 /**
- * Whether the two lists can't be from the same history, as after old copies of disks have elected a leader (B2). In one history
- * an index has one entry, and terms never decrease. The lists may have gaps and any order.
+ * Returns true if the two lists come from different histories: they have different entries at one index, or a lower term at a
+ * higher index. That happens after restored disks have elected a leader (B2). The lists may be incomplete and unsorted.
  */
 export function contradict<Position extends number | bigint>(
   some: readonly Landmark<Position>[],

@@ -37,7 +37,7 @@ export class Landmarks {
     const { index, term } = entry;
     if (term !== termBefore)
       this.#add({ index: index - 1n, term: termBefore, timeMs: 0 }, { index, term, timeMs: 0 });
-    // Another history may have the first command of this term at this index.
+    // Recorded so that it contradicts another history that has its first command at this index.
     if (entry.type === "configuration") this.command(entry, CONFIGURATION_TIME_MS);
   }
 

@@ -12,7 +12,7 @@ function target(id: number, key: string) {
   return { id, range: range(key), previous: false, puts: true, deletes: true, start: undefined };
 }
 
-/** Watches of these keys, by a user who may read `a` and `b`. After `outputs`, the stream reports progress. */
+/** Opens watches on `keys` as a user who may read only `a` and `b`. The stream returns `outputs`, and then progress reports. */
 function watching(keys: readonly string[], { outputs = [] as WatchOutput[], add = () => {} } = {}) {
   const member = new TestMember();
   const change = (one: AccessChange) => member.apply({ type: "access", change: one, caller: REPLICA });

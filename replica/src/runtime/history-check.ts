@@ -10,8 +10,8 @@ interface HistoryCheckParts {
 }
 
 /**
- * Keeps a member from following a leader that old copies of disks have elected, where Raft can't notice it: the leader sends a
- * snapshot, or has used a term of the lost history again (B2, ADR 28).
+ * Detects a leader that was elected by restored disks and lacks committed entries of this member. Raft misses that if the leader
+ * sends a snapshot, or repeats a term of the lost history (B2, ADR 28).
  */
 export class HistoryCheck {
   readonly #parts: HistoryCheckParts;

@@ -44,7 +44,7 @@ export class MemberSnapshots {
   offered(offer: SnapshotOffer): void {
     const { directory, failed } = this.#parts;
     const aheadIndex = directory.aheadIndex(this.#member.node.status().commit);
-    // The file `ahead` refuses a snapshot even if the landmarks agree.
+    // A member with the file `ahead` refuses a snapshot even if the landmarks agree.
     const conflict =
       aheadIndex === undefined
         ? this.#member.history.conflictWith(offer)

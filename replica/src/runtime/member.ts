@@ -378,7 +378,7 @@ export class Member {
   }
 
   #failed(error: unknown): void {
-    // That line asks for a bug report, and restored disks are not a bug.
+    // The manual asks for a bug report after `raft.failed`, but restored disks are not a bug.
     if (!(error instanceof LostCommitError)) {
       this.#parts.log.record("raft.failed", { status: describeStatus(this.node.status()) });
     }

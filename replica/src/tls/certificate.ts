@@ -35,7 +35,7 @@ export async function readCertificate(
   { certFile, keyFile, caFile }: CertificateFiles,
   known?: Certificate,
 ): Promise<Certificate> {
-  // One file at a time. On a mount that hangs, each read blocks a thread of the pool that also writes the log.
+  // Read the files one after another. If their mount hangs, each read blocks a libuv thread, and log writes need these threads.
   const cert = await readPem(certFile);
   const key = await readPem(keyFile);
   const ca = caFile === undefined ? undefined : await readPem(caFile);

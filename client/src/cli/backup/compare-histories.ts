@@ -40,7 +40,10 @@ function hasOtherHistory(a: SurvivorReport, b: SurvivorReport): boolean {
   return contradict(committedLandmarks(a), committedLandmarks(b));
 }
 
-/** A store below cluster version 3 has no landmarks. So the first and last committed entry of each term in the log count, too. */
+/**
+ * Returns the stored landmarks, and the first and last committed entry of each term in the log. The log is needed because
+ * stores below cluster version 3 keep no landmarks.
+ */
 function committedLandmarks({ history }: SurvivorReport): Landmark<number>[] {
   const { terms, commitIndex, landmarks } = history;
   const ofLog = terms.flatMap(({ index: first, term }, at) => {

@@ -52,7 +52,7 @@ export class TestMember {
     return applied!.results[0]!;
   }
 
-  /** Applies a configuration with this member alone. */
+  /** Applies a configuration entry in which this member is the only voter. */
   reconfigure(): void {
     this.applier.apply([this.#append({ type: "configuration", data: Uint8Array.of(TRANSACTIONS_VERSION) })]);
   }

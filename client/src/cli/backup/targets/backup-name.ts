@@ -8,7 +8,10 @@ export interface BackupEntry {
   readonly revision: number;
   /** The store had `revision` at this time, in milliseconds since 1970. */
   readonly timeMs: number;
-  /** Why the listing already shows that the file is unusable; follows its name. Restores report the file, and no new backup may depend on it. */
+  /**
+   * Set if the file is unusable: the reason, as the rest of a sentence that begins with the file's name. Restores report the
+   * file, and no new backup may depend on it.
+   */
   readonly flaw?: string;
 }
 
