@@ -76,8 +76,15 @@ it.each([
   disk.isFull = false;
   const log = createLogger({ level, format: "json", name: "a", hasAuditLog });
   log.record("replica.stopping", { why: "signal" });
-  log.record("audit.request", { request: "1", user: "ada", action: "put", keys: "k", answer: "ok" });
-  log.record("peer.access", { action: "set-password" });
+  log.record("audit.request", {
+    request: "1",
+    user: "ada",
+    from: "::1",
+    action: "put",
+    keys: "k",
+    answer: "ok",
+  });
+  log.record("peer.access", { action: "set-password", subject: "user root" });
   log.record("replica.lines.lost", { lines: 1 });
   expect(disk.text.match(/(?<="msgId":")[^"]+/g) ?? []).toEqual(ids);
 });

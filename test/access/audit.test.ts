@@ -62,7 +62,21 @@ it("the audit log names user, keys and answer, but no values or passwords", asyn
     "admin grant-keys ok: role app, read b/..b0",
     "admin revoke-keys ok: role app, b/..b0",
   ]);
+  lines.length = 0;
+  const missing = { case: "grantRole", value: { user: "bob", role: "missing" } } as const;
+  await expect(administrator.changeAccess({ change: missing })).rejects.toThrow("does not exist");
+  expect(lines).toEqual(["admin grant-role role-not-found: user bob, role missing"]);
   expect(log.recent, "the console and bug reports show no keys").toEqual([]);
+});
+
+it("the audit log names the user or role that a caller wanted to see", () => {
+  const lines: string[] = [];
+  const log = new ReplicaEvents({ level: "info", write: (_level, _fields, line) => lines.push(line) });
+  const audit = new Audit(log, "keys");
+  const audited = { request: undefined, caller: undefined };
+  audit.record(audited, { type: "show-user", user: "root" }, "permission-denied");
+  audit.record(audited, { type: "show-role", role: "app" }, "ok");
+  expect(lines).toEqual(["unknown show-user permission-denied: user root", "unknown show-role ok: role app"]);
 });
 
 it("the audit log names all keys of a request", () => {

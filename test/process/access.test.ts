@@ -85,7 +85,7 @@ it("users, rights and logins hold on every member, also after all have restarted
   await run(cluster.replica(2).peerUrl, "user passwd root", "found again");
   await expect
     .poll(() => cluster.replica(2).log())
-    .toContain("on the port for members asks for set-password");
+    .toContain("on the port for members asks for set-password: user root");
   env.RSTORE_USER = "root:found again";
   const hashes = await run(url, "hash -o json", "", env);
   expect(JSON.parse(hashes)).toMatchObject({ equal: true });

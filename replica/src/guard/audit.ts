@@ -6,6 +6,7 @@ import type { AccessChange } from "../apply/access-change.ts";
 import type { Caller } from "../apply/operation.ts";
 import type { Logger } from "../log.ts";
 import type { KeyRange } from "../mvcc/types.ts";
+import { namesIn } from "../runtime/access-names.ts";
 import type { AuditMode } from "../runtime/config.ts";
 import type { RequestContext } from "../runtime/request-context.ts";
 
@@ -35,6 +36,11 @@ export class Audit {
       this.#write(request, caller?.user, change.action, this.#subjectsOf(change), answer);
       return;
     }
+    if (action.type === "show-user" || action.type === "show-role") {
+      const subject = action.type === "show-user" ? `user ${action.user}` : `role ${action.role}`;
+      this.#write(request, caller?.user, action.type, [shortened(subject)], answer);
+      return;
+    }
     const ranges = needsOf(action).flatMap((need) => {
       if ("range" in need) return `${need.type} ${this.#showRange(need.range)}`;
       return need.type === "write-leased" ? `lease ${need.lease.toString(16).padStart(16, "0")}` : [];
@@ -44,10 +50,7 @@ export class Audit {
 
   /** Contains no password, and no key that signs tokens. */
   #subjectsOf(change: AccessChange): string[] {
-    const subjects: string[] = [];
-    if ("user" in change) subjects.push(`user ${shortened(change.user)}`);
-    if ("role" in change) subjects.push(`role ${shortened(change.role)}`);
-    if ("issuer" in change) subjects.push(`issuer ${shortened(change.issuer)}`);
+    const subjects = namesIn(change).map(shortened);
     if ("permission" in change) {
       subjects.push(`${change.permission.right} ${this.#showRange(change.permission)}`);
     }
@@ -66,9 +69,9 @@ export class Audit {
     keys: readonly string[],
     answer: string,
   ): void {
+    const caller = { request: request?.id ?? "", user: shortened(user), from: request?.credentials?.address };
     for (const line of linesOf(keys)) {
-      const fields = { request: request?.id ?? "", user: shortened(user), action, keys: line, answer };
-      this.#log.record("audit.request", fields);
+      this.#log.record("audit.request", { ...caller, action, keys: line, answer });
     }
   }
 

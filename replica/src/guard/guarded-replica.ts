@@ -279,7 +279,8 @@ function isLoginMissed(outcome: WriteOutcome): boolean {
 
 function answerOf(outcome: WriteOutcome): string {
   if (outcome.type === "failed") return outcome.error.reason;
-  return outcome.type === "refused" ? outcome.refusal.reason : "ok";
+  if (outcome.type !== "refused") return "ok";
+  return outcome.refusal.reason === "access" ? outcome.refusal.problem : outcome.refusal.reason;
 }
 
 /** Only members and the operator do this, on the port for peers. */

@@ -8,8 +8,9 @@ export const auditMessages = defineMessages({
     fields: {
       request: "id of the request; metrics: to the metrics port",
       user: "the user; unknown without access control, and if nobody could be identified",
+      from: "the IP address of the caller; behind a proxy, that of the proxy",
       action: "the operation, such as put or read, or login",
-      keys: "what it needs to read and write: keys, ranges and leases. With `--audit-log hashes`, hashes of the keys. For a change of users or roles, what it changes",
+      keys: "what it needs to read and write: keys, ranges and leases. With `--audit-log hashes`, hashes of the keys. For users and roles, what it shows or changes",
       answer: "ok, or the reason of the refusal",
     },
     meaning: "A client has read or written keys, or has tried to. Only with `--audit-log`.",

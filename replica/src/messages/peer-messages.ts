@@ -108,8 +108,11 @@ export const peerMessages = defineMessages({
   },
   "peer.access": {
     level: "info",
-    text: "a caller on the port for members asks for {action}",
-    fields: { action: "the change of users, roles or access control" },
+    text: "a caller on the port for members asks for {action}: {subject}",
+    fields: {
+      action: "the change of users, roles or access control",
+      subject: "the user, role or issuer that it changes",
+    },
     meaning:
       "Such a call needs no user, and the audit log does not have it. The operator makes these calls, too.",
     action: "If nobody expected it, check who can reach that port, and set `--peer-tls required`.",

@@ -1,6 +1,7 @@
 import type { ConnectRouter, HandlerContext } from "@connectrpc/connect";
 import { AccessService } from "@rstore/proto/rstore/v1/access";
 import type { WriteOperation } from "../apply/operation.ts";
+import { namesIn } from "../runtime/access-names.ts";
 import type { Replica } from "../runtime/replica.ts";
 import type { Logins, ReadOptions, StateReads, WriteOptions } from "../runtime/replica-api.ts";
 import { AccessCalls } from "./access-calls.ts";
@@ -20,7 +21,9 @@ export function ownAccessRoutes(
     read: <T>(read: ReadOptions, now: (state: StateReads) => T | Promise<T>) => replica.read(read, now),
     write: (operations: readonly WriteOperation[], write: WriteOptions) => {
       for (const one of operations) {
-        if (one.type === "access") options.log?.record("peer.access", { action: one.change.action });
+        if (one.type !== "access") continue;
+        const subject = namesIn(one.change).join(", ") || "access control";
+        options.log?.record("peer.access", { action: one.change.action, subject });
       }
       return replica.writeOwn(operations, write);
     },

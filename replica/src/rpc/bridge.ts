@@ -9,7 +9,7 @@ import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import type { ServerStream } from "@rstore/proto/http2/server-stream";
 import { errorCodes, type HeaderFields, type StreamHandler } from "@rstore/proto/http2/types";
 import { assert } from "../assert.ts";
-import { type CallerSocket, copyCallerTls } from "./caller-credentials.ts";
+import { type CallerSocket, copyCaller } from "./caller-credentials.ts";
 import { createSocketPair } from "./socket-pair.ts";
 import { isTrailersOnly } from "./trailers-only.ts";
 
@@ -61,7 +61,7 @@ export class Bridge {
     const [near, far] = createSocketPair();
     let isNamed = false;
     this.#server.once("session", (opened) => {
-      copyCallerTls(this.#caller, opened);
+      copyCaller(this.#caller, opened);
       isNamed = true;
     });
     this.#server.emit("connection", far);

@@ -9,6 +9,13 @@ test.each([
   expect(new CallerCredentials(headers, {}).token).toBe("first");
 });
 
+test("the address of a caller is known after its connection has closed", () => {
+  const socket: { remoteAddress: string | undefined } = { remoteAddress: "::ffff:10.0.0.7" };
+  const credentials = new CallerCredentials({}, socket);
+  socket.remoteAddress = undefined;
+  expect(credentials.address).toBe("10.0.0.7");
+});
+
 test("the first password of a repeated header counts", () => {
   const value = `Basic ${btoa("app:pw")}`;
   const credentials = new CallerCredentials({ authorization: `${value}, ${value}` }, {});

@@ -6,6 +6,7 @@ import type { NodeRequest } from "./node-request.ts";
 
 /** The TLS state of a connection is stored in its socket or session. */
 const tlsKey = Symbol("TLS of the caller");
+const addressKey = Symbol("address of the caller");
 
 /** A socket, or the HTTP/2 session of a connection within this process. */
 export type CallerSocket = object;
@@ -27,9 +28,18 @@ function certificateNameOf(socket: WithTls): string | undefined {
   return typeof name === "string" && name !== "" ? name : undefined;
 }
 
+type WithAddress = { readonly remoteAddress?: string | undefined; [addressKey]?: string | undefined };
+
+/** A port that listens on `[::]` sees the callers of IPv4 at mapped addresses. */
+function addressOf(socket: WithAddress): string | undefined {
+  socket[addressKey] ??= socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "");
+  return socket[addressKey];
+}
+
 /** For the session of a connection within this process, which continues the one of a caller. */
-export function copyCallerTls(from: CallerSocket, to: Http2Session): void {
+export function copyCaller(from: CallerSocket, to: Http2Session): void {
   (to as WithTls)[tlsKey] = tlsOf(from);
+  (to as WithAddress)[addressKey] = addressOf(from);
 }
 
 const basic = /^Basic +/i;
@@ -43,10 +53,13 @@ export function callerOf(request: NodeRequest): CallerSocket {
 export class CallerCredentials implements Credentials {
   readonly #headers: Readonly<Record<string, unknown>>;
   readonly #socket: CallerSocket;
+  /** Read at once: the audit log needs it after the answer, and a closed socket has none. */
+  readonly address: string | undefined;
 
   constructor(headers: Readonly<Record<string, unknown>>, socket: CallerSocket) {
     this.#headers = headers;
     this.#socket = socket;
+    this.address = addressOf(socket);
   }
 
   /** etcd's clients send a token in either header, with and without the scheme. */

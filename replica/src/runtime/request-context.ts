@@ -13,6 +13,8 @@ export interface Credentials {
   readonly certificateName: string | undefined;
   /** Whether the caller's connection has TLS. */
   readonly isEncrypted: boolean;
+  /** The IP address of the caller's connection, for the audit log. */
+  readonly address?: string | undefined;
   /** The same object for all calls on one connection. */
   readonly connection?: object;
 }
