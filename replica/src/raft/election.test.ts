@@ -182,6 +182,15 @@ function followerOf3(heardTicks: number): SoloMember {
   return solo;
 }
 
+test("a leader grants no pre-vote or vote to a member that returns with a complete log (dissertation §4.2.3)", () => {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  solo.lead([2n, 3n]);
+  solo.node.step(preVoteFrom2);
+  solo.node.step({ ...preVoteFrom2, type: "RequestVote" });
+  expect(solo.drain().filter((message) => "granted" in message && message.granted)).toEqual([]);
+  expect(solo.node.status()).toMatchObject({ role: "leader", term: 2n });
+});
+
 test("a pre-vote that arrives slightly early is granted as soon as votes are permitted (dissertation §4.2.3)", () => {
   const solo = followerOf3(8);
   solo.node.step(preVoteFrom2);

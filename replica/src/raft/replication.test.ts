@@ -33,6 +33,17 @@ test("an append that starts below the commit index is answered with the commit i
   expect(solo.drain().map(describeMessage)).toEqual(["1->2 AppendEntriesResponse term=2 index=3"]);
 });
 
+test("a delayed append from the start of the log does not stop a member that has compacted its log", () => {
+  const solo = SoloMember.born([1n, 2n, 3n]);
+  const inForce = { index: 1n, configuration: configuration([1n, 2n, 3n]) };
+  const snapshot = { index: 5n, term: 2n, configuration: inForce };
+  solo.node.step({ type: "InstallSnapshot", from: 2n, to: 1n, term: 2n, snapshot });
+  solo.drain();
+  solo.append(2n, 2n, [0n, 0n], [entry(1n, 1n), entry(2n, 2n)]);
+  expect(solo.drain().map(describeMessage)).toEqual(["1->2 AppendEntriesResponse term=2 index=5"]);
+  expect(solo.node.status()).toMatchObject({ firstIndex: 6n, lastIndex: 5n });
+});
+
 test("a leader that receives acknowledgements out of order counts the highest", () => {
   const solo = SoloMember.born([1n, 2n, 3n]);
   solo.lead([2n, 3n]);
