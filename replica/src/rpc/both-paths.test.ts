@@ -304,6 +304,33 @@ describe.each(["grpc", "connect"] as const)("the fast path and the general path 
     },
   );
 
+  it.each([
+    [2, "no-leader", "", "unavailable"],
+    [2, "deadline-exceeded", "", "deadline_exceeded"],
+    [2, "outcome-unknown", "", "unknown"],
+    [2, "internal", "", "internal"],
+    [2, "no-space", "quotaBytes", "resource_exhausted"],
+    [2, "compare-failed", "", "ok"],
+    [2, "limit-exceeded", "response_max_bytes", "ok"],
+    [2, "limit-exceeded", "txn_result_max_bytes", "ok"],
+    [2, "too-large", "", "ok"],
+    [1, "too-large", "", "resource_exhausted"],
+  ] as const)("count a batch of %i that fails with %s %s as %s", async (length, reason, subject, code) => {
+    const failure = new ReplicaError(reason, "failed", { detail: { subject } });
+    const operations = Array.from({ length }, () => ({
+      operation: { case: "put" as const, value: { key } },
+    }));
+    const body = message(BatchRequestSchema, { operations });
+    const series = new RegExp(`^rstore_rpc_requests_total{.*method="Batch",code="${code}"} (\\d+)$`, "m");
+    for (const harness of [harnesses.fast, harnesses.general]) {
+      const counted = async () => Number(series.exec(await harness.scrape())?.[1] ?? 0);
+      const before = await counted();
+      const answer = await runOn(harness, { name: "", method: "Batch", body, failure, code: 0 });
+      expect(codeOf(protocol, answer)).toBe(0);
+      await expect.poll(counted).toBe(before + 1);
+    }
+  });
+
   it("count the same requests", async () => {
     const counted = async (harness: Harness) =>
       (await harness.scrape()).split("\n").filter((line) => line.startsWith("rstore_rpc_requests_total{"));

@@ -365,6 +365,7 @@ class Exchange {
       }
       if (universal.trailer !== undefined) withPlainMessage(universal.trailer);
       code = countedCodeOfAnswer(universal, last);
+      if (code === "ok") code = this.#context.codeOfSuccess;
     } finally {
       this.#count(code ?? this.#abandonedCode());
       // A stream with unread requests would never close, and so would keep its place.

@@ -1,10 +1,12 @@
 /**
  * The code under which a call is counted and logged. It is the code that the caller reads, except for some mistakes of
- * callers: the protocols report those as `internal` or `unknown`, which alerts take for failures of the store.
+ * callers: the protocols report those as `internal` or `unknown`, which alerts take for failures of the store. A batch
+ * is the other exception, because it succeeds even if all of its operations fail.
  */
 import { Code, type ConnectError } from "@connectrpc/connect";
 import type { UniversalServerResponse } from "@connectrpc/connect/protocol";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
+import { type OperationError, type OperationResult, Reason } from "@rstore/proto/rstore/v1/kv";
 import { envelopeBytes } from "./admission.ts";
 
 const mistake = codeToString(Code.InvalidArgument);
@@ -19,6 +21,34 @@ function counted(code: string, message: string): string {
 
 export function countedCode({ code, rawMessage }: ConnectError): string {
   return counted(codeToString(code), rawMessage);
+}
+
+/** The codes by which alerts find requests that fail or are refused. */
+const troubleCodes: ReadonlySet<number> = new Set([
+  Code.DeadlineExceeded,
+  Code.Internal,
+  Code.ResourceExhausted,
+  Code.Unavailable,
+  Code.Unknown,
+]);
+
+/** Whether the operation may only lack the room that it shares with others. The client library then sends it again. */
+function lacksSharedRoom({ detail }: OperationError): boolean {
+  const subject = detail?.subject;
+  return (
+    detail?.reason === Reason.TOO_LARGE ||
+    subject === "response_max_bytes" ||
+    subject === "txn_result_max_bytes"
+  );
+}
+
+/** The code of the first operation that the store failed or refused, or `ok`. */
+export function countedCodeOfBatch(results: readonly OperationResult[]): string {
+  for (const { result } of results) {
+    if (result.case !== "error" || !troubleCodes.has(result.value.code)) continue;
+    if (results.length === 1 || !lacksSharedRoom(result.value)) return codeToString(result.value.code);
+  }
+  return "ok";
 }
 
 /** A stream of Connect has the status 200 even if it fails. Its last envelope contains the error. */

@@ -223,7 +223,7 @@ class FastCall implements StreamHandler {
       this.#fail(this.#connectError(thrown));
       return;
     }
-    this.#finish("ok");
+    this.#finish(this.#request.context.codeOfSuccess);
   }
 
   #finish(code: string): void {

@@ -34,6 +34,7 @@ import {
   putResponseFromResult,
   readOptionsFromRequest,
 } from "./convert.ts";
+import { countedCodeOfBatch } from "./counted-code.ts";
 import { drawId } from "./draw-id.ts";
 import { type KvApi, previousTooLarge, readGet, readRange, takePrevious } from "./kv-results.ts";
 import { streamRange } from "./range-stream.ts";
@@ -177,6 +178,8 @@ export class KvCalls {
     this.#metrics?.api.batchOperations.observe(request.operations.length);
     const parts = { api: this.#api, limits: this.#limits, writes: this.#writes };
     const { results, revision } = await runBatch(parts, request, call);
+    const context = call.requests?.[0];
+    if (context !== undefined) context.codeOfSuccess = countedCodeOfBatch(results);
     const header = this.#header();
     if (revision !== undefined) header.revision = revision;
     return { $typeName: "rstore.v1.BatchResponse", header, results };

@@ -35,6 +35,8 @@ export class RequestContext {
   appliedMs = 0;
   /** The index of the entry with the write. */
   index = 0n;
+  /** The code under which the request is counted if it is answered without an error. A batch has errors in its results. */
+  codeOfSuccess = "ok";
 
   constructor(
     id: string,

@@ -64,7 +64,7 @@ const requestBucketsSeconds = [
 export const apiCounted = {
   requests: {
     name: "rstore_rpc_requests_total",
-    help: "Requests answered on the client port, by service, method and code. Requests of curl have the service plain. canceled: the caller disconnected; deadline_exceeded: includes callers that disconnected after half of their deadline; invalid_argument: includes malformed messages, and wrong content types and HTTP methods.",
+    help: "Requests answered on the client port, by service, method and code. Requests of curl have the service plain. A Batch has the code of its first operation that the store failed or refused. canceled: the caller disconnected; deadline_exceeded: includes callers that disconnected after half of their deadline; invalid_argument: includes malformed messages, and wrong content types and HTTP methods.",
     type: "counter",
     labels: { service: "method", method: "method", code: rpcCodes },
   },
