@@ -14,6 +14,8 @@ test("every refusal is explained by a text of its own, without punctuation of th
 
 test("a replica that reaches itself at the address of another member names the setting to check", () => {
   const refusal = { reason: "wrong-member", memberId: 6n } as const;
-  expect(refusalDetail(refusal, 6n)).toContain("leads to this replica itself: check --peer-advertise");
+  expect(refusalDetail(refusal, 6n)).toMatch(/leads to this replica itself: .*check --peer-advertise/);
+  // A replica on an empty disk dials its predecessor, which has the same address.
+  expect(refusalDetail(refusal, 6n)).toContain("normal if this replica replaces that member");
   expect(refusalDetail(refusal, 1n)).toBe("member 0000000000000006 has the address now");
 });
