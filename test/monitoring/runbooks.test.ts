@@ -80,6 +80,37 @@ describe("runbooks", () => {
     expect(read("runbooks/store.md")).toMatch(/^\| disks of different clusters.*`wrong-member`/m);
   });
 
+  describe("about failed requests", () => {
+    const requests = read("runbooks/requests.md");
+    /** The causes in the section of an alert whose column "how it shows" contains a text. */
+    const causesOf = (alert: string, sign: string): string[] =>
+      [
+        ...requests
+          .split(`## ${alert}\n`)[1]!
+          .split("\n## ")[0]!
+          .matchAll(/^\| (.*?) \| (.*?) \|/gm),
+      ]
+        .filter(([, , shows]) => shows!.includes(sign))
+        .map(([, cause]) => cause!);
+
+    it("don't take an unknown outcome for a bug: slow commits, elections and a lost majority give one", () => {
+      expect(causesOf("RstoreRequestsFailing", "`unknown`")).toEqual(["writes fail"]);
+      expect(causesOf("RstoreProposalsFailing", "`outcome-unknown`").join()).toMatch(
+        /no majority.*elections.*commits are slower/,
+      );
+    });
+
+    it("name the reason that a write gets without a majority, which is not `no-quorum`", () => {
+      expect(causesOf("RstoreProposalsFailing", "`no-leader`")).toContain("no majority");
+      expect(causesOf("RstoreProposalsFailing", "`no-quorum`")).toEqual([]);
+    });
+
+    it("name full disks and the limits besides those of requests as causes of refusals", () => {
+      for (const sign of ["disk-low", "`request.refused`"])
+        expect(causesOf("RstoreRequestsRefused", sign), sign).toHaveLength(1);
+    });
+  });
+
   it("ask to check each export through `kubectl exec`, which can cut it off without an error", () => {
     for (const { name, text } of [...documents, { name: "backup", text: read("guide/backup.md") }]) {
       for (const [steps] of text.matchAll(/kubectl exec \S+ -- rstore export .*\n.*/g))
