@@ -16,6 +16,11 @@ import { Stores } from "./stores.ts";
 const stopGraceMs = 10_000;
 
 const options = readOptions();
+let stop = async () => {};
+// Before the wait for the store, because the first process of a container ignores signals without a handler.
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.once(signal, () => void stop().then(() => process.exit()));
+}
 const hint = setTimeout(() => console.log(`Waiting for the store at ${options.map} (npm start)`), 2_000);
 const map = await ShardMap.open(new Client({ endpoints: options.map.split(",") }).prefix("sharded/map/"));
 clearTimeout(hint);
@@ -40,10 +45,8 @@ try {
 }
 const { address, port } = server.address() as AddressInfo;
 console.log(`The gateway is at ${httpUrl(address, port)}`);
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  // Another gateway finishes the moves.
-  process.once(signal, () => void stopServer(server, stopGraceMs).then(() => process.exit()));
-}
+// Another gateway finishes the moves.
+stop = () => stopServer(server, stopGraceMs);
 await Promise.all([
   mover.run(),
   options.label === undefined ? undefined : followLabel(map, await ownCluster(), options.label),

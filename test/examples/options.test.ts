@@ -1,13 +1,18 @@
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { fileURLToPath } from "node:url";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import * as chat from "../../examples/chat/server/address.ts";
 import * as sharded from "../../examples/sharded/address.ts";
+import { Program } from "../etcd/clients/run-program.ts";
 
 describe.each([
-  { folder: "chat/server", ...chat },
-  { folder: "sharded", ...sharded },
-])("examples/$folder", ({ folder, httpUrl, explainListenError }) => {
+  { folder: "chat/server", storeOption: "--store", ...chat },
+  { folder: "sharded", storeOption: "--map", ...sharded },
+])("examples/$folder", ({ folder, storeOption, httpUrl, explainListenError }) => {
+  const main = fileURLToPath(new URL(`../../examples/${folder}/main.ts`, import.meta.url));
+
   test("an IPv6 address has brackets in the URL", () => {
     expect(httpUrl("::1", 8080)).toBe("http://[::1]:8080");
     expect(httpUrl("localhost", 8080)).toBe("http://localhost:8080");
@@ -25,10 +30,20 @@ describe.each([
   });
 
   test("an argument whose option npm has taken gets the help, and no stack trace", () => {
-    const main = fileURLToPath(new URL(`../../examples/${folder}/main.ts`, import.meta.url));
     const { status, stderr } = spawnSync(process.execPath, [main, "8001"], { encoding: "utf8" });
     expect(stderr).toMatch(/^Unexpected argument '8001'.*With npm, put -- before the options/s);
     expect(status).toBe(2);
+  });
+
+  test("SIGTERM has a handler during the wait for the store, which the first process of a container needs", async () => {
+    const store = createServer((socket) => socket.destroy());
+    onTestFinished(() => void store.close());
+    await once(store.listen(0, "127.0.0.1"), "listening");
+    const url = `http://127.0.0.1:${(store.address() as AddressInfo).port}`;
+    const program = new Program([process.execPath, main, storeOption, url]);
+    await once(store, "connection");
+    program.signal("SIGTERM");
+    expect(await program.end()).toBe(0);
   });
 });
 

@@ -15,6 +15,11 @@ import { Presence } from "./presence.ts";
 import { chatService, remoteAddress } from "./service.ts";
 
 const options = readOptions();
+let stop = async () => {};
+// Before the wait for the store, because the first process of a container ignores signals without a handler.
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.once(signal, () => void stop().then(() => process.exit()));
+}
 const client = new Client({ endpoints: options.store.split(",") });
 const store = client.prefix("chat/");
 const stopping = new AbortController();
@@ -63,11 +68,8 @@ if (isOnAllAddresses && options.url === undefined) {
   );
 }
 
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.once(signal, async () => {
-    server.close();
-    stopping.abort(new ConnectError("the server stops", Code.Unavailable));
-    await registered;
-    process.exit();
-  });
-}
+stop = async () => {
+  server.close();
+  stopping.abort(new ConnectError("the server stops", Code.Unavailable));
+  await registered;
+};
