@@ -4,6 +4,7 @@ import { chooseStore, shards } from "./shards.ts";
 import {
   acceptShard,
   changeState,
+  expectOneStore,
   hasReached,
   hasState,
   keepsData,
@@ -25,6 +26,8 @@ const deletesAtOnce = 100;
 export class Mover {
   readonly #map: ShardMap;
   readonly #stores: Stores;
+  /** The address of each target is checked once in a round. */
+  readonly #addressChecks = new Map<string, Promise<void>>();
   /** Why shards could not be moved in the last round, or else in the current one. */
   problem: string | undefined;
 
@@ -44,6 +47,7 @@ export class Mover {
   /** One round: tries to move each shard that is not in its store. */
   async settleAll(): Promise<void> {
     const failures: unknown[] = [];
+    this.#addressChecks.clear();
     // The shards are shuffled, so that two gateways rarely move the same shard at once.
     const waiting = [...shards].sort(() => Math.random() - 0.5).values();
     const work = async () => {
@@ -75,6 +79,8 @@ export class Mover {
   async #begin(shard: string, before: Place | undefined, store: string): Promise<Place | undefined> {
     // Throws if any address is malformed. The list "a, b" would give shards to the name "b", which can't be corrected.
     for (const address of this.#map.stores) this.#stores.at(address);
+    if (!this.#addressChecks.has(store)) this.#addressChecks.set(store, expectOneStore(store));
+    await this.#addressChecks.get(store);
     const place = { store, epoch: (before?.epoch ?? 0) + 1, from: before?.store ?? "" };
     // If the new store does not answer, this fails, and the shard stays where it is.
     if (!(await acceptShard(this.#stores.at(store), shard, place.epoch, this.#map.residentOf(store)))) {

@@ -33,6 +33,30 @@ export class Stores {
   }
 }
 
+/**
+ * Throws if the URLs of an address lead to several stores. A client would use any of them, and so spread the keys and
+ * states of one shard over all. Replicas that don't answer are not checked.
+ */
+export async function expectOneStore(address: string): Promise<void> {
+  const urls = address.split(",");
+  if (urls.length === 1) return;
+  const answers = await Promise.allSettled(urls.map(async (url) => ({ url, cluster: await clusterAt(url) })));
+  const [first, ...others] = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
+  const other = others.find(({ cluster }) => cluster !== first?.cluster);
+  if (other === undefined) return;
+  throw new Error(
+    `${first?.url} and ${other.url} belong to different stores: in the list, separate stores by a space, not a comma`,
+  );
+}
+
+async function clusterAt(url: string): Promise<bigint> {
+  const client = new Client({ endpoints: [url], discover: false });
+  const { header } = await client
+    .get("sharded/id", { consistency: "serializable" })
+    .finally(() => client.close());
+  return header.clusterId;
+}
+
 export function hasState(shard: string, state: State, epoch: number): Compare {
   return { key: `states/${shard}`, value: `${state} ${epoch}` };
 }
@@ -66,8 +90,8 @@ export async function hasReached(
 }
 
 /**
- * Sets the state `arriving`. Returns false if the shard is open in the store, or has a later epoch. Throws if the store
- * lacks `resident`, a shard that the map has there.
+ * Sets the state `arriving`. Returns false if the shard is open in the store, has left it in this epoch, or has a later
+ * epoch. Throws if the store lacks `resident`, a shard that the map has there.
  */
 export function acceptShard(
   store: Keyspace,
@@ -84,6 +108,8 @@ export function acceptShard(
     }
     const found = parseState(await tx.getText(`states/${shard}`));
     if (found.state === "open" || found.epoch > epoch) return false;
+    // The store is the source of this move, and is in the list under another address.
+    if (found.state === "closed" && found.epoch === epoch) return false;
     if ((await tx.getText("id")) === undefined) tx.put("id", randomUUID());
     tx.put(`states/${shard}`, `arriving ${epoch}`);
     return true;

@@ -9,7 +9,7 @@ import { Mover } from "../../examples/sharded/mover.ts";
 import { ShardMap } from "../../examples/sharded/shard-map.ts";
 import { ShardedKeys } from "../../examples/sharded/sharded-keys.ts";
 import { chooseStore, shardOf, shards } from "../../examples/sharded/shards.ts";
-import { acceptShard, Stores } from "../../examples/sharded/stores.ts";
+import { acceptShard, expectOneStore, Stores } from "../../examples/sharded/stores.ts";
 import { bodyMaxBytes } from "../../examples/sharded/values.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
@@ -157,7 +157,7 @@ describe("examples/sharded", () => {
     expect((await ShardMap.open(keys)).describe().stores).toEqual({ "http://old": 1, "http://new": 1 });
   });
 
-  it("reports a store that refuses shards, but not if another gateway has moved them", async () => {
+  it("reports a store that refuses shards unless another gateway has moved them, and an address of two stores", async () => {
     const target = await clusterForTest(1);
     const moverOf = async (prefix: string) => {
       const keys = target.client().prefix(prefix);
@@ -171,6 +171,20 @@ describe("examples/sharded", () => {
     for (const mover of [fast, slow, ofAnotherMap]) await mover.settleAll();
     expect(slow.problem ?? "").not.toContain("refuses shards");
     expect(ofAnotherMap.problem).toContain("refuses shards");
+
+    const twoStores = `${urlOf(store())},${urlOf(target)}`;
+    const keys = store().client().prefix("comma/");
+    await keys.put("stores", twoStores);
+    const stores = new Stores();
+    const separate = { at: (one: string) => stores.at(one).prefix("comma/") };
+    const mover = new Mover(await ShardMap.open(keys), separate as Stores);
+    await mover.settleAll();
+    expect((await keys.range({ prefix: "shards/", countOnly: true })).count).toBe(0n);
+    expect(mover.problem).toContain("belong to different stores");
+
+    // A replica that is down does not hold up the moves.
+    await target.replica(0).kill();
+    await expectOneStore(twoStores);
   });
 
   it.each([
@@ -369,6 +383,14 @@ describe("examples/sharded", () => {
       await at("map").put("stores", from);
       const map = await ShardMap.open(at("map"));
       expect(await map.changePlace(shard, map.place(shard), { store: to, epoch: 2, from })).toBe(false);
+    });
+
+    it("is finished although a stalled gateway begins it to another address of the source", async () => {
+      const { at, settle, read } = await prepareMove(2);
+      await at(from).put(state, "closed 2");
+      await acceptShard(at(from), shard, 2);
+      expect(await settle()).toBeUndefined();
+      expect(await read()).toBe("Alice");
     });
 
     it("lets the source serve the keys until it has closed the shard, which a full store can't", async () => {
