@@ -16,7 +16,7 @@ export const entryPoints: readonly RegExp[] = [
   /^test\/simulation\/cli\/(main|worker)\.ts$/,
   /^test\/etcd\/clients\/node\/program\.ts$/,
   /^examples\/chat\/(server|page)\/main\.ts$/,
-  /^examples\/sharded\/main\.ts$/,
+  /^examples\/sharded\/(main|entry)\.ts$/,
 ];
 
 /** Production files that only tests import, on purpose. */
