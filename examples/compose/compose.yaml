@@ -55,6 +55,8 @@ services:
     image: ${RSTORE_IMAGE:-rstore-replica:0.2.0}
     depends_on: [r1, r2, r3]
     restart: on-failure
+    # As the first process of a container, the shell ignores SIGTERM. It has nothing to save.
+    stop_signal: SIGKILL
     environment:
       RSTORE_ENDPOINTS: http://r1:4001,http://r2:4001,http://r3:4001
     entrypoint: [sh, -ec]

@@ -23,6 +23,7 @@ interface Service {
   readonly environment: Readonly<Record<string, string>>;
   readonly entrypoint: readonly string[] | null;
   readonly command: readonly string[] | null;
+  readonly stop_signal?: string;
   readonly healthcheck?: { readonly test: readonly string[] };
 }
 
@@ -109,6 +110,10 @@ describe.skipIf(announced(missingProgram("docker-compose") ?? whyNoNamespaces())
 
   it("has no spaces in the arguments of a health check, which Podman would split", () => {
     for (const name of replicas) expect(services[name]!.healthcheck!.test.join("")).not.toMatch(/\s/);
+  });
+
+  it("does not wait for the shell of `setup`, which ignores SIGTERM as the first process of its container", () => {
+    expect(services.setup!.stop_signal).toBe("SIGKILL");
   });
 
   it("forms a cluster of healthy replicas, and takes one back whose volume was lost", async () => {
