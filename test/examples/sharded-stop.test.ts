@@ -54,5 +54,7 @@ test("the entry point of the README's image handles SIGTERM while the gateway lo
   const signalled = 'process.kill(process.pid, "SIGTERM"); setTimeout(() => process.exit(1), 10_000);';
   writeFileSync(join(folder, gateway), signalled);
   const entry = /^ENTRYPOINT \["node", "(.*)"]/m.exec(readme)![1]!;
-  expect(spawnSync(process.execPath, [join(folder, entry)], { encoding: "utf8" })).toMatchObject({ status: 0 });
+  expect(spawnSync(process.execPath, [join(folder, entry)], { encoding: "utf8" })).toMatchObject({
+    status: 0,
+  });
 });
