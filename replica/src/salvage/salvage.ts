@@ -67,13 +67,14 @@ async function sendKeys(
     fromLog !== undefined && fromLog.revision >= Math.max(fromStore.revision, survey.newestRevision);
   const replayed = usesLog ? fromLog : fromStore;
   const { reader, revision, keys: expectedKeys } = replayed;
-  const laterWrites = (await skippedJournal(layout.directory)) ?? replayed.laterWrites;
+  const reasons = [replayed.laterWrites, await skippedJournal(layout.directory)];
+  const laterWrites = reasons.filter((reason) => reason !== undefined).join(". Also, ");
   await send({ type: "begin", revision, clusterId: formatId(clusterId ?? 0n) });
   for (const keys of listKeys(usesLog ? undefined : store, reader, revision))
     await send({ type: "keys", keys });
   return {
     ...(expectedKeys !== undefined && { expectedKeys }),
-    ...(laterWrites !== undefined && { laterWrites }),
+    ...(laterWrites !== "" && { laterWrites }),
   };
 }
 

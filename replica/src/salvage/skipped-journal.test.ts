@@ -1,4 +1,5 @@
-import { realpathSync } from "node:fs";
+import { cpSync, realpathSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { removeFolder, temporaryFolder } from "../storage/testing/fixtures.ts";
 import { put, salvaged, WrittenDisk } from "./salvage-harness.ts";
@@ -46,4 +47,11 @@ test("a root file system without its journal is reported, but not for a disk tha
   expect((await salvaged(path)).laterWrites).toContain("norecovery");
   machine.mountinfo += mount(path, "btrfs", "ro,subvol=/norecovery");
   expect((await salvaged(path)).laterWrites).toBeUndefined();
+});
+
+test("a skipped journal does not hide another reason for missing writes", async () => {
+  const copy = join(path, "copy");
+  cpSync(join(path, "store"), join(copy, "store"), { recursive: true });
+  machine.mountinfo = mount("/", "ext4", "ro,norecovery");
+  expect((await salvaged(copy)).laterWrites).toMatch(/^the log is missing or unreadable.* norecovery, /);
 });
