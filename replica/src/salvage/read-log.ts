@@ -9,6 +9,7 @@ import {
   decodeBounds,
   decodeIdentity,
   identityKey,
+  isLaterState,
   type LogBounds,
 } from "../storage/log-state.ts";
 import { unknownFormat } from "../storage/open-raft.ts";
@@ -40,10 +41,7 @@ export async function readLog(layout: Layout, from?: bigint): Promise<SalvagedLo
   );
   if (floor.kind === "unknownFormat") throw unknownFormat("the data directory", floor.version);
   const isWanted = ({ index }: Entry): boolean => from !== undefined && index >= from;
-  // `raft/` is renamed before `log/` gets new entries.
-  const log = existsSync(layout.raftFile)
-    ? readLmdbLog(layout.raftFile, isWanted)
-    : readSegments(layout.log, isWanted);
+  const log = readNewest(layout, floor.kind === "found" && floor.format === 2, isWanted);
   if (log === undefined) return undefined;
   const { baseIndex, lastIndex } = log.bounds;
   return {
@@ -55,6 +53,17 @@ export async function readLog(layout: Layout, from?: bigint): Promise<SalvagedLo
 }
 
 type Filter = (entry: Entry) => boolean;
+
+/** `raft/` exists beside `log/` after an interrupted move, or if a person has put an outdated one back. */
+function readNewest(layout: Layout, isMoved: boolean, isWanted: Filter): SalvagedLog | undefined {
+  const segments = readSegments(layout.log, isWanted);
+  if (!existsSync(layout.raftFile) || (isMoved && segments)) return segments;
+  const raft = readLmdbLog(layout.raftFile, isWanted);
+  // These segments may be an unfinished copy.
+  if (!raft) return segments && { ...segments, isEndLost: true };
+  if (segments && isLaterState(segments.bounds, raft.bounds)) return segments;
+  return { ...raft, isEndLost: raft.isEndLost || isMoved };
+}
 
 function readSegments(folder: string, isWanted: Filter): SalvagedLog | undefined {
   const segments = sortedSegments(existsSync(folder) ? readdirSync(folder) : []);

@@ -347,6 +347,22 @@ test("a segment that is cut off is reported", async () => {
   expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
 });
 
+test("an outdated raft/ hides neither the entries in log/ nor their loss", async () => {
+  const moved = async (disk: WrittenDisk) => {
+    await disk.directory.moveLog();
+    await disk.write(put("b", "berry"));
+  };
+  const path = await written(moved, { segmentLog: false });
+  renameSync(join(path, "replaced-raft"), join(path, "raft"));
+  const newest = { ...both, revision: 4, verified: { a: "apple", b: "berry" } };
+  expect(await salvaged(path)).toEqual(newest);
+  renameSync(join(path, "log"), join(path, "aside"));
+  expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
+  renameSync(join(path, "aside"), join(path, "log"));
+  rmSync(join(path, "superblock"));
+  expect(await salvaged(path)).toEqual(newest);
+});
+
 test("a removed member is reported, and after its reset the error names the folder with its data", async () => {
   const path = await written(({ directory }) => directory.markRemoved(3n));
   const outcome = { ...both, laterWrites: expect.stringContaining("was removed") };

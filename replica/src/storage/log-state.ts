@@ -20,6 +20,16 @@ export interface LogBounds {
   readonly lastPosition: bigint;
 }
 
+/**
+ * Whether `log` is a later state than `other` of the same member. An unfinished copy of `other` never is: it may have the
+ * same term, but it ends earlier.
+ */
+export function isLaterState(log: LogBounds, other: LogBounds): boolean {
+  const entries = log.lastTerm - other.lastTerm || log.lastIndex - other.lastIndex;
+  const terms = log.hardState.term - other.hardState.term;
+  return entries >= 0n && terms >= 0n && entries + terms > 0n;
+}
+
 export const emptyBounds: LogBounds = {
   hardState: { term: 0n, vote: 0n, commit: 0n },
   baseIndex: 0n,

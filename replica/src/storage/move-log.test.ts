@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { quotaError } from "@rstore/proto/testing/quota-error";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -131,6 +131,33 @@ describe("moving the log to segments", () => {
     rmSync(at("superblock"));
     expect(contents(await open())).toBe(before);
     expect(formats().includes(2)).toBe(true);
+  });
+
+  it("keeps log/ if the superblock is lost and an outdated raft/ was put back", async () => {
+    await seeded();
+    await directory!.moveLog();
+    await directory!.log.append({ hardState: undefined, entries: entriesOf(1501, 1510, 2) });
+    const before = contents(directory!);
+    await directory!.close();
+    cpSync(at("replaced-raft"), at("raft"), { recursive: true });
+    rmSync(at("superblock"));
+    for (const _start of [1, 2]) {
+      expect(contents(await open())).toBe(before);
+      await directory!.close();
+    }
+  });
+
+  it("refuses raft/ and log/ of different members without a superblock, and keeps both", async () => {
+    await seeded();
+    await directory!.moveLog();
+    const before = contents(directory!);
+    await directory!.close();
+    await (await openTest(at("other"))).close();
+    cpSync(at("other", "raft"), at("raft"), { recursive: true });
+    rmSync(at("superblock"));
+    for (const _start of [1, 2]) await expect(open()).rejects.toThrow("are not logs of the same member");
+    rmSync(at("raft"), { recursive: true });
+    expect(contents(await open())).toBe(before);
   });
 
   it("does not return to raft/ when one slot of the superblock is damaged", async () => {

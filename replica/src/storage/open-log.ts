@@ -1,5 +1,7 @@
+import { FatalError } from "../errors.ts";
 import { flushFile } from "./layout.ts";
 import type { LogMedium } from "./log-medium.types.ts";
+import { isLaterState } from "./log-state.ts";
 import { setRaftAside } from "./move-log.ts";
 import {
   begin,
@@ -9,6 +11,7 @@ import {
   type OpenContext,
   type OpenedLog,
   openRaft,
+  readRaft,
   unknownFormat,
 } from "./open-raft.ts";
 import { createSegments, openSegments } from "./segments/open-segments.ts";
@@ -36,15 +39,32 @@ export async function openLog(context: OpenContext): Promise<FoundLog> {
   return { ...opened, superblock: { sequence: found.kind === "found" ? found.sequence : 0n, format } };
 }
 
-/**
- * The format of a directory without a superblock. `raft/` is renamed before `log/` gets new entries, so if both exist,
- * `raft/` is complete.
- */
-async function guessFormat({ layout, machine, options }: OpenContext): Promise<DirectoryFormat> {
+/** The format of a directory without a superblock. */
+async function guessFormat(context: OpenContext): Promise<DirectoryFormat> {
+  const { layout, machine, options } = context;
   const { files } = machine;
-  if (await files.stat(layout.raftFile)) return 1;
+  if (await files.stat(layout.raftFile)) return (await isRaftOutdated(context)) ? 2 : 1;
   if (await files.stat(layout.log)) return 2;
   return options.segmentLog ? 2 : 1;
+}
+
+/**
+ * An interrupted move leaves a complete `raft/` beside `log/`. But a person may also have put an outdated one back, such
+ * as from `lost+found`. The folder that is not chosen is deleted later, so this throws if the two can't be compared.
+ */
+async function isRaftOutdated(context: OpenContext): Promise<boolean> {
+  const segments = await openSegments(context);
+  if (!segments) return false;
+  await segments.log.close();
+  const { identity, bounds } = segments.state;
+  const raft = await readRaft(context);
+  if (raft?.identity.memberId !== identity.memberId) {
+    throw new FatalError(
+      "wrongDirectory",
+      "raft/ and log/ are not logs of the same member: move the folder that was added out of the data directory",
+    );
+  }
+  return identity.incarnation > raft.identity.incarnation || isLaterState(bounds, raft.bounds);
 }
 
 async function openSegmentLog(context: OpenContext, found: KnownSuperblock): Promise<OpenedLog> {

@@ -104,13 +104,7 @@ export async function openRaft(context: OpenContext, found: KnownSuperblock): Pr
   const { files } = machine;
   const fresh = await isBlank(context, found.kind !== "missing");
   await files.makeFolder(layout.raft);
-  let environment: Environment;
-  try {
-    environment = openEnvironment(context, "raft", layout.raftFile);
-  } catch (cause) {
-    if (fresh || !isOfLmdb(cause)) throw cause;
-    throw corrupt(`the data file cannot be opened (${(cause as Error).message})`, cause);
-  }
+  const environment = openRaftFile(context, fresh);
   try {
     const old = readState(environment);
     if (!old && !fresh && found.kind !== "missing") throw corrupt("it contains no identity");
@@ -123,6 +117,28 @@ export async function openRaft(context: OpenContext, found: KnownSuperblock): Pr
   } catch (error) {
     await environment.close();
     throw isDamage(error) ? corrupt((error as Error).message, error) : error;
+  }
+}
+
+/** The state in an existing `raft/`, without a new incarnation. Undefined if it has none. */
+export async function readRaft(context: OpenContext): Promise<LogState | undefined> {
+  if (await isBlank(context, false)) return undefined;
+  const environment = openRaftFile(context, false);
+  try {
+    return readState(environment);
+  } catch (error) {
+    throw isDamage(error) ? corrupt((error as Error).message, error) : error;
+  } finally {
+    await environment.close();
+  }
+}
+
+function openRaftFile(context: OpenContext, fresh: boolean): Environment {
+  try {
+    return openEnvironment(context, "raft", context.layout.raftFile);
+  } catch (cause) {
+    if (fresh || !isOfLmdb(cause)) throw cause;
+    throw corrupt(`the data file cannot be opened (${(cause as Error).message})`, cause);
   }
 }
 
