@@ -14,10 +14,12 @@ test("a diverged replica ends with its own exit code and says what to do (B14)",
   expect(fatal.message).toContain("remove the member and add a new, empty one");
 });
 
-test("a lost commit ends with a code that keeps the disk, and the advice to stop the clients (B2)", () => {
+test("a lost commit ends with a code that keeps the disk, and advises to stop the clients unless only this disk is old (B2)", () => {
   expect(asFatal(new LostCommitError("this member has them"))).toMatchObject({
     exitCode: 80,
-    message: expect.stringContaining("Stop the clients now"),
+    message: expect.stringMatching(
+      /If only this member was restored, replace it\. Otherwise stop the clients now/,
+    ),
   });
 });
 

@@ -36,7 +36,7 @@ export function asFatal(error: unknown): FatalError {
   }
   // Not corruptLog: the operator would delete the disk, which may have the only copy of acknowledged writes.
   if (error instanceof LostCommitError) {
-    const why = `the leader lacks committed entries (${message}), as after disks were restored from snapshots. Stop the clients now, because they read and write an old state. Keep all data directories, and see code 80 in docs/reference/exit-codes.md`;
+    const why = `the leader lacks committed entries (${message}), as after disks were restored from snapshots. If only this member was restored, replace it. Otherwise stop the clients now, because they read and write an old state. Keep all data directories, and see code 80 in docs/reference/exit-codes.md`;
     return new FatalError("diverged", why, { cause: error });
   }
   if (error instanceof LostEntriesError) {
