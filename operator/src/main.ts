@@ -1,4 +1,5 @@
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
+import { endProcess } from "@rstore/proto/program/end-process";
 import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { Operator } from "./controller/operator.ts";
 import { kubeConfigFromEnvironment } from "./kube/kube-config.ts";
@@ -15,7 +16,7 @@ async function main(): Promise<void> {
   const config = kubeConfigFromEnvironment();
   const end = (code: number, why: string) => {
     log.record("operator.ends", { exitCode: code, why });
-    process.exit(code);
+    endProcess(code);
   };
   const operator = new Operator({
     config,
@@ -30,7 +31,7 @@ async function main(): Promise<void> {
     log.record("operator.stopping", { signal });
     setTimeout(() => end(1, "it did not stop in time"), stopDeadlineMs).unref();
     operator.stop().then(
-      () => process.exit(0),
+      () => endProcess(0),
       (error: Error) => end(1, error.message),
     );
   };

@@ -1,6 +1,7 @@
 import "./stop-signals.ts";
 import { readdirSync } from "node:fs";
 import { avoidFastCalls } from "@rstore/proto/program/avoid-fast-calls";
+import { endProcess } from "@rstore/proto/program/end-process";
 import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { checkOptionValues } from "@rstore/proto/program/option-values";
 import { Command, Option } from "commander";
@@ -129,7 +130,7 @@ async function run(config: ReplicaConfig, log: ReplicaEvents): Promise<void> {
     setTimeout(() => end(new Error(late), log), STOP_DEADLINE_MS).unref();
     replica.stop().then(() => {
       log.record("replica.stopped", { tookMs: performance.now() - beganMs });
-      process.exit(exitCodes.ok);
+      endProcess(exitCodes.ok);
     }, fail);
   };
   onStopSignal(stop);
@@ -157,7 +158,7 @@ function withRoomAdvice(error: unknown, dataDir: string): unknown {
 function end(error: unknown, log: ReplicaEvents): never {
   const fields = fatalFields(error);
   log.record("replica.fatal", fields);
-  process.exit(fields.exitCode);
+  endProcess(fields.exitCode);
 }
 
 avoidFastCalls();
@@ -166,5 +167,5 @@ main().catch((error: unknown) => {
   const { message, exitCode, err } = fatalFields(diskFailure(error) ?? error);
   const stack = err instanceof Error && !(err instanceof FatalError) ? err.stack : undefined;
   console.error(`rstore-replica: ${stack ?? message}`);
-  process.exit(exitCode);
+  endProcess(exitCode);
 });

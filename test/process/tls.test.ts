@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { closeSync, constants, openSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -38,6 +39,19 @@ async function replicaWithTls(): Promise<{ cluster: Cluster; url: string }> {
 }
 
 describe("a replica with TLS for clients", () => {
+  it("ends after SIGTERM while a read of its certificate hangs", async () => {
+    const { certFile, keyFile } = await authority.issue("hanging");
+    const settings = { clientTls: "optional", clientTlsCertFile: certFile, clientTlsKeyFile: keyFile };
+    const cluster = await clusterForTest(1, { settings });
+    rmSync(certFile);
+    await run("mkfifo", [certFile]);
+    // This fails until the pipe has a reader.
+    const open = () => openSync(certFile, constants.O_WRONLY | constants.O_NONBLOCK);
+    const pipe = await eventually("the replica reads its certificate", open);
+    onTestFinished(() => closeSync(pipe));
+    expect(await cluster.replica(0).stop()).toBe(0);
+  });
+
   it("is called by curl with the file of the authority, and logs that another one isn't trusted", async () => {
     const { cluster, url } = await replicaWithTls();
     const { stdout } = await run("curl", ["-sS", "--cacert", authority.caFile, `${url}/status`]);

@@ -1,6 +1,7 @@
 import type { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, getCACertificates } from "node:tls";
+import { abandonAtExit } from "@rstore/proto/program/end-process";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { firstEnding } from "./chain.ts";
 
@@ -57,7 +58,7 @@ export async function readCertificate(
 }
 
 async function readPem(file: string): Promise<Buffer> {
-  return decodePem(await readFile(file));
+  return decodePem(await abandonAtExit(readFile(file)));
 }
 
 /** The chain of a public authority may end with a cross-signed copy of a root that clients trust for longer. */
