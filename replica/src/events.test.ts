@@ -26,6 +26,13 @@ test("a message is a line with its id and fields, and an event with its time", (
   expect(events.recent).toEqual([{ atMs: 17, id: "raft.role", level: "info", text, fields, suppressed: 0 }]);
 });
 
+test("the text says none for an id of zero, and the field keeps its digits", () => {
+  const { events, lines } = eventsAt("info");
+  const leader = "0".repeat(16);
+  events.record("raft.role", { role: "follower", leader, term: 7n });
+  expect(lines).toMatchObject([{ fields: { leader }, text: "is follower in term 7, leader none" }]);
+});
+
 test("debug messages are written only at that level, and are never events", () => {
   const quiet = eventsAt("info");
   const loud = eventsAt("debug");

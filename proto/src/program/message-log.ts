@@ -117,6 +117,11 @@ function bounded(text: string): string {
   return shortened(text, TEXT_MAX_CHARACTERS);
 }
 
+/** The id of no member and no cluster. Fields keep these digits, because programs read them. */
+const NO_ID = "0".repeat(16);
+
 function fillIn(text: string, fields: ShownFields): string {
-  return text.replace(/\{(\w+)\}/g, (_, name: string) => bounded(String(fields[name] ?? "")));
+  return text.replace(/\{(\w+)\}/g, (_, name: string) =>
+    fields[name] === NO_ID ? "none" : bounded(String(fields[name] ?? "")),
+  );
 }
