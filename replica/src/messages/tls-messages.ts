@@ -37,6 +37,6 @@ export const tlsMessages = defineMessages({
     meaning:
       "The caller does not trust the replica's certificate, has a certificate of a foreign authority, or speaks no TLS to a port that requires it. The port for members also refuses certificates of clients, and a member whose certificate is not valid for its address.",
     action:
-      "`unknown ca`: give the caller the file of the authority. For a certificate of the caller: have it issued by an authority in --client-tls-ca-file, or in --peer-tls-ca-file for a member or an administrator.",
+      "`unknown ca`: give the caller the file of the authority. For a certificate of the caller: have it issued by an authority in --client-tls-ca-file, or in --peer-tls-ca-file for a member or an administrator. Refusals of the operator are expected while a store has `ChangingAuthority`: it tries its new certificate until every replica accepts it.",
   },
 });
