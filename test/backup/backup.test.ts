@@ -81,7 +81,12 @@ describe("a backup", () => {
 
   it("of the first format opens in this version", async () => {
     const restored = await clusterForTest(0);
-    await rstoreJson(undefined, ["restore", stored, "--data-dir", join(restored.directory, "r1")]);
+    const restore = ["restore", stored, "--data-dir", join(restored.directory, "r1")];
+    // The log of a pod gives no steps for hosts.
+    expect(await rstore(undefined, restore, { RSTORE_STARTED_BY_OPERATOR: "true" })).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/begins at revision \d+: the operator starts its replicas\n$/),
+    });
     await (await restored.addReplica()).ready();
     const { stdout } = await rstore(restored, ["range", "--prefix", "", "-o", "json"]);
     expect(stdout).toBe(readFileSync(join(stored, "state.jsonl"), "utf8"));
@@ -111,7 +116,10 @@ describe("a backup", () => {
     const { stderr } = await restore(folder);
     expect(stderr).toContain(`${increment} can't be used`);
     expect(stderr).toContain(`add --without ${increment}`);
-    expect((await restore(folder, "--without", join(folder, increment!))).code).toBe(0);
+    expect(await restore(folder, "--without", join(folder, increment!))).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`start its first replica on ${dataDir}\nstart the other replicas`),
+    });
     expect((await restore(folder, "--if-needed")).stdout).toContain("nothing is restored");
     const again = await restore(join(folder, full!));
     expect(again).toMatchObject({ code: 1 });

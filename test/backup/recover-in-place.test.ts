@@ -65,7 +65,11 @@ test("a recovery in place that runs out of room leaves no unfinished copy on the
   const { status, stderr } = spawnSync("sh", limited, { encoding: "utf8", env: cleanEnvironment() });
   expect(existsSync(`${folder}.recovering`), stderr).toBe(false);
   expect([status, stderr]).toEqual([1, expect.stringContaining("The unfinished copy was removed")]);
-  expect(await rstoreJson(undefined, inPlace)).toMatchObject({ keys: 1 });
+  // The log of a pod gives no steps for hosts.
+  expect(await rstore(undefined, inPlace, { RSTORE_STARTED_BY_OPERATOR: "true" })).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^recovered 1 key .*\n.*: the operator starts its replicas\n$/),
+  });
 });
 
 test("a directory behind a symbolic link is recovered on its own disk, also after an interruption", async () => {

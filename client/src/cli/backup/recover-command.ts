@@ -18,6 +18,7 @@ import { table } from "../output.ts";
 import { plural } from "../plural.ts";
 import { typedCommand } from "../typed-commands.ts";
 import { canElect, findHistoryConflict, type HistoryConflict } from "./compare-histories.ts";
+import { newClusterAdvice } from "./new-cluster-advice.ts";
 import { RAISE_REVISION_DEFAULT, type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 
@@ -115,8 +116,7 @@ export async function recoverCluster(
   await context.print({ ...result, revision: Number(result.revision) }, () =>
     [
       `recovered ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")}; ${kept}`,
-      `the new cluster ${result.clusterId} begins at revision ${result.revision}: start its first replica on ${made}`,
-      OTHERS_ADVICE,
+      newClusterAdvice(context.io, { ...result, dataDir: made }, OTHERS_ADVICE),
     ].join("\n"),
   );
 }

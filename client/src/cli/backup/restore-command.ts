@@ -7,6 +7,7 @@ import { ByteProgress } from "./byte-progress.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
 import { findRevision } from "./find-revision.ts";
 import { listEntries } from "./list-entries.ts";
+import { newClusterAdvice } from "./new-cluster-advice.ts";
 import { CLUSTERS_SHOWN, clustersIn, planRestore } from "./plan-restore.ts";
 import { type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
@@ -15,6 +16,9 @@ import { setBackWarning } from "./set-back-warning.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import { openTarget } from "./targets/open-target.ts";
 import { withAccessAdvice } from "./with-advice.ts";
+
+const OTHERS_ADVICE =
+  "start the other replicas with empty data directories: each further restore makes another cluster";
 
 export interface RestoreFlags extends ReplicaFlags {
   readonly cluster?: string;
@@ -67,8 +71,7 @@ export async function restoreBackup(
     await context.print({ ...result, revision: Number(result.revision), from }, () =>
       [
         `restored ${result.keys} ${plural(result.keys, "key")} and ${result.leases} ${plural(result.leases, "lease")} from revision ${revision} of ${source.of}${when}`,
-        `the new cluster ${result.clusterId} begins at revision ${result.revision}: start its first replica on ${result.dataDir}`,
-        "start the other replicas with empty data directories: each further restore makes another cluster",
+        newClusterAdvice(context.io, result, OTHERS_ADVICE),
       ].join("\n"),
     );
   } finally {

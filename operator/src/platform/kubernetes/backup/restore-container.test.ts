@@ -34,6 +34,7 @@ it("the pod of the chosen slot recovers its disk before its replica starts", () 
     {
       command: ["/bin/sh", "-c", expect.stringContaining("case $RSTORE_NAME in *-2)"), "restore"],
       args: ["rstore", "recover", "--in-place", "--if-needed", "--confirm", plan],
+      env: expect.arrayContaining([{ name: "RSTORE_STARTED_BY_OPERATOR", value: "true" }]),
       volumeMounts: template.spec?.containers[0]?.volumeMounts,
     },
   ]);

@@ -1,3 +1,4 @@
+import { STARTED_BY_OPERATOR } from "@rstore/proto/words/started-by-operator";
 import type { ReplicatedStoreStatus } from "../../../api/v1alpha1/types.ts";
 import type { V1Container, V1Pod, V1PodTemplateSpec } from "../../../kube/objects.ts";
 import type { Store } from "../store.ts";
@@ -12,6 +13,8 @@ const markVariable = {
   name: "RESTORE_FROM",
   valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: `metadata.annotations['${restoreAnnotation}']` } },
 };
+
+const operatorVariable = { name: STARTED_BY_OPERATOR, value: "true" };
 
 /**
  * The annotation that switches the restore container off. The kubelet runs that container again after each restart of the
@@ -52,7 +55,7 @@ export function withRestore(
     name: restoreContainerName,
     command: ["/bin/sh", "-c", script, "restore"],
     args: ["rstore", ...args],
-    env: [...(replica.env ?? []), ...(container.env ?? []), markVariable],
+    env: [...(replica.env ?? []), ...(container.env ?? []), markVariable, operatorVariable],
     volumeMounts: [...(replica.volumeMounts ?? []), ...(container.volumeMounts ?? [])],
   };
   const annotations = { ...template.metadata?.annotations, [restoreAnnotation]: markOf(store, status)! };
