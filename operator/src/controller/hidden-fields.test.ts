@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { ReplicatedStore } from "../api/v1alpha1/types.ts";
-import { missingFields } from "./hidden-fields.ts";
+import { HiddenFieldsError, missingFields } from "./hidden-fields.ts";
 
 function storeWith(spec: object, ...managed: object[]): ReplicatedStore {
   const managedFields = managed.map((fields) => ({ fieldsV1: { "f:spec": fields } }));
@@ -23,4 +23,9 @@ it("finds none in a whole spec, in lists, and without managers", () => {
   expect(missingFields(storeWith({ paused: false }, { "f:paused": {} }), "spec")).toEqual([]);
   const { metadata, ...rest } = storeWith({});
   expect(missingFields({ ...rest, metadata: { name: metadata.name } }, "spec")).toEqual([]);
+});
+
+it("lists hidden fields with commas", () => {
+  const { message } = new HiddenFieldsError(["spec.backup", "spec.tls", "spec.access"]);
+  expect(message).toContain("hides spec.backup, spec.tls, spec.access. The operator");
 });

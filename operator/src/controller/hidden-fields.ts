@@ -12,7 +12,7 @@ export const upgradeDefinition =
 export class HiddenFieldsError extends Error {
   constructor(fields: readonly string[]) {
     super(
-      `the CustomResourceDefinition is older than the operator, and the API server hides ${fields.join(" and ")}. The operator leaves the store as it is, and its status is outdated. An edit of the store would remove the hidden fields. First upgrade the definition with the operator's chart: ${upgradeDefinition}`,
+      `the CustomResourceDefinition is older than the operator, and the API server hides ${fields.join(", ")}. The operator leaves the store as it is, and its status is outdated. An edit of the store would remove the hidden fields. First upgrade the definition with the operator's chart: ${upgradeDefinition}`,
     );
     this.name = "HiddenFieldsError";
   }
