@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { quotaError } from "@rstore/proto/testing/quota-error";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -131,6 +131,23 @@ describe("moving the log to segments", () => {
     rmSync(at("superblock"));
     expect(contents(await open())).toBe(before);
     expect(formats().includes(2)).toBe(true);
+  });
+
+  it("reads raft/ if the superblock is lost and the copy ends before the commit index", async () => {
+    let writes = 0;
+    await seeded();
+    await directory!.log.append({ hardState: hardState(2, 9n, 1500), entries: [] });
+    await directory!.close();
+    // A failing disk leaves the unfinished copy behind, as a crash does.
+    await open({ fatal: [], machine: withFailingWrites("EIO", () => ++writes >= 4) });
+    const before = contents(directory!);
+    await expect(directory!.moveLog()).rejects.toMatchObject({ reason: "diskFailed" });
+    await directory!.close();
+    rmSync(at("superblock"));
+    renameSync(at("raft"), at("aside"));
+    await expect(open()).rejects.toThrow("before the commit index 1500");
+    renameSync(at("aside"), at("raft"));
+    expect(contents(await open())).toBe(before);
   });
 
   it("keeps log/ if the superblock is lost and an outdated raft/ was put back", async () => {

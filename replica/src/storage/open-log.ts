@@ -53,7 +53,7 @@ async function guessFormat(context: OpenContext): Promise<DirectoryFormat> {
  * as from `lost+found`. The folder that is not chosen is deleted later, so this throws if the two can't be compared.
  */
 async function isRaftOutdated(context: OpenContext): Promise<boolean> {
-  const segments = await openSegments(context);
+  const segments = await openSegments(context, { mayBeCopy: true });
   if (!segments) return false;
   await segments.log.close();
   const { identity, bounds } = segments.state;

@@ -19,8 +19,14 @@ export interface FoundLog {
   readonly state: LogState;
 }
 
-/** Replays `log/`. Returns undefined if nothing was ever written to it. Throws a FatalError if it is damaged. */
-export async function openSegments(context: OpenContext): Promise<FoundLog | undefined> {
+/**
+ * Replays `log/`. Returns undefined if nothing was ever written to it. Throws a FatalError if it is damaged.
+ * With `mayBeCopy`, an unfinished copy of `raft/` counts as empty instead of damaged.
+ */
+export async function openSegments(
+  context: OpenContext,
+  { mayBeCopy = false } = {},
+): Promise<FoundLog | undefined> {
   const { files } = context.machine;
   const { log: folder } = context.layout;
   if (!(await files.stat(folder))) return undefined;
@@ -49,6 +55,10 @@ export async function openSegments(context: OpenContext): Promise<FoundLog | und
       segment.sizeBytes = bytes.byteLength;
       replay.read({ ...segment, bytes });
       if (replay.segment === number) isEndLost = !replay.isSealed && isCutOff(bytes, salt, replay);
+    }
+    if (mayBeCopy && replay.fault?.isUnfinishedCopy) {
+      for (const { file } of opened) await file.close();
+      return undefined;
     }
     if (isEndLost && !replay.fault) throw corrupt(`segment ${replay.segment} is cut off`, undefined, "log/");
     const log = await found(context, replay, opened);

@@ -15,6 +15,8 @@ export interface SegmentImage {
 export interface LogFault {
   readonly reason: Extract<FatalReason, "corruptLog" | "unknownFormat">;
   readonly what: string;
+  /** Whether the log is intact but ends before its commit index. Only the frames of an unfinished move do that. */
+  readonly isUnfinishedCopy?: boolean;
 }
 
 /**
@@ -109,6 +111,6 @@ export class LogReplay {
     }
     if (hardState.commit <= lastIndex) return undefined;
     const what = `the log ends at ${lastIndex}, before the commit index ${hardState.commit}`;
-    return { reason: "corruptLog", what };
+    return { reason: "corruptLog", what, isUnfinishedCopy: true };
   }
 }
