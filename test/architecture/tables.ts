@@ -289,7 +289,7 @@ export const folders: readonly Folder[] = [
   { name: "replica/src/console/page", imports: [], types: ["replica/src/console"] },
   // The entry point and the modules that connect all others.
   { name: "replica/src/version.ts", imports: [] },
-  { name: "replica/src/stop-signals.ts", imports: [] },
+  { name: "replica/src/stop-signals.ts", imports: ["proto/src/program"] },
   { name: "replica/src/assemble-replica.ts", imports: wired },
   { name: "replica/src/serve-console.ts", imports: wired },
   { name: "replica/src/listed-urls-check.ts", imports: [...wired, "proto/src/words"] },
