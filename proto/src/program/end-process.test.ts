@@ -29,3 +29,14 @@ test.each([
   });
   expect(ended).toMatchObject({ status: 75, stdout: "last line\n", stderr: "" });
 });
+
+test("a process ends with its code if its Node.js was removed", () => {
+  const script = `
+    import { abandonAtExit, endProcess } from ${JSON.stringify(new URL("end-process.ts", import.meta.url))};
+    process.execPath = "/removed/node";
+    // Node.js 24 aborts if the call fails.
+    process.execve = () => process.kill(process.pid, "SIGKILL");
+    abandonAtExit(new Promise(() => {}));
+    endProcess(75);`;
+  expect(spawnSync(process.execPath, ["--input-type=module", "-e", script]).status).toBe(75);
+});

@@ -1,3 +1,5 @@
+import { accessSync, constants } from "node:fs";
+
 let pendingReads = 0;
 
 /** Marks a read of a file whose mount may hang. `endProcess` does not wait for it. */
@@ -29,6 +31,8 @@ export function endProcess(exitCode: number): never {
 function endThreads(exitCode: number): void {
   const { execPath, env } = process;
   try {
+    // Node.js 24 aborts the process if `execve` fails.
+    accessSync(execPath, constants.X_OK);
     process.execve?.(execPath, [execPath, "-e", `process.exit(${exitCode})`], { ...env, NODE_OPTIONS: "" });
   } catch {
     // An upgrade may have removed this Node.js. The exit then waits.
