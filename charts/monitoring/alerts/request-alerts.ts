@@ -37,7 +37,7 @@ export function requestAlerts(timing: Timing): Alert[] {
       expr: "store:rstore_rpc_request_failures:ratio_rate5m > 0.05",
       for: timing.duration("5m"),
       summary: `Requests to ${aStore} fail`,
-      description: `{{ $value | humanizePercentage }} of the requests to ${aStore} fail, and not because of the callers.`,
+      description: `{{ $value | humanizePercentage }} of the requests to ${aStore} fail or miss their deadline.`,
       fires: [
         {
           series: {
@@ -68,7 +68,7 @@ export function requestAlerts(timing: Timing): Alert[] {
       expr: "store:rstore_raft_proposals_failed:ratio_rate5m > 0.01",
       for: timing.duration("5m"),
       summary: `Writes of ${aStore} fail`,
-      description: `{{ $value | humanizePercentage }} of the writes to ${aStore} fail, and not because of the callers.`,
+      description: `{{ $value | humanizePercentage }} of the writes to ${aStore} fail or miss their deadline.`,
       fires: [{ series: failedWrites("no-leader", 2), at: "20m", labels: storeLabels, value: "2%" }],
       quiet: [{ series: failedWrites("compare-failed", 50), at: "20m" }],
     },

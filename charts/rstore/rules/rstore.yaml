@@ -105,7 +105,7 @@ groups:
           severity: critical
         annotations:
           summary: Requests to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail
-          description: "{{ $value | humanizePercentage }} of the requests to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail, and not because of the callers."
+          description: "{{ $value | humanizePercentage }} of the requests to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail or miss their deadline."
           runbook: docs/runbooks/requests.md#rstorerequestsfailing
       - alert: RstoreProposalsFailing
         expr: store:rstore_raft_proposals_failed:ratio_rate5m > 0.01
@@ -114,7 +114,7 @@ groups:
           severity: warning
         annotations:
           summary: Writes of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail
-          description: "{{ $value | humanizePercentage }} of the writes to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail, and not because of the callers."
+          description: "{{ $value | humanizePercentage }} of the writes to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.store }} fail or miss their deadline."
           runbook: docs/runbooks/requests.md#rstoreproposalsfailing
       - alert: RstoreProposalsStalled
         expr: max by (namespace, store) (min_over_time(rstore_raft_proposals_pending[2m])) > 0 and on (namespace, store) max by (namespace, store) (changes(rstore_raft_commit_index[2m])) == 0
