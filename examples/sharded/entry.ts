@@ -1,5 +1,5 @@
-// The entry point of the image. The first process of a container ignores signals without a handler, and Node.js loads
-// all static imports before it runs the first line.
+// The entry point of the image. Process 1 of a container ignores signals that have no handler. So this file installs
+// handlers first, and only then loads the gateway.
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.on(signal, () => {
     if (process.listenerCount(signal) === 1) process.exit();

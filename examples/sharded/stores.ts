@@ -108,7 +108,7 @@ export function acceptShard(
     }
     const found = parseState(await tx.getText(`states/${shard}`));
     if (found.state === "open" || found.epoch > epoch) return false;
-    // The store is the source of this move, and is in the list under another address.
+    // The shard is leaving this store. The store appears as the target only if the list has two addresses for it.
     if (found.state === "closed" && found.epoch === epoch) return false;
     if ((await tx.getText("id")) === undefined) tx.put("id", randomUUID());
     tx.put(`states/${shard}`, `arriving ${epoch}`);

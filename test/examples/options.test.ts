@@ -35,7 +35,7 @@ describe.each([
     expect(status).toBe(2);
   });
 
-  test("SIGTERM has a handler during the wait for the store, which the first process of a container needs", async () => {
+  test("SIGTERM ends the program with code 0 while it waits for the store", async () => {
     const store = createServer((socket) => socket.destroy());
     onTestFinished(() => void store.close());
     await once(store.listen(0, "127.0.0.1"), "listening");

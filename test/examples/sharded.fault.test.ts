@@ -157,7 +157,7 @@ describe("examples/sharded", () => {
     expect((await ShardMap.open(keys)).describe().stores).toEqual({ "http://old": 1, "http://new": 1 });
   });
 
-  it("reports a store that refuses shards unless another gateway has moved them, and an address of two stores", async () => {
+  it("reports refused shards that no other gateway has moved, and refuses an address that mixes two stores", async () => {
     const target = await clusterForTest(1);
     const moverOf = async (prefix: string) => {
       const keys = target.client().prefix(prefix);
@@ -385,7 +385,7 @@ describe("examples/sharded", () => {
       expect(await map.changePlace(shard, map.place(shard), { store: to, epoch: 2, from })).toBe(false);
     });
 
-    it("is finished although a stalled gateway begins it to another address of the source", async () => {
+    it("is finished although a late gateway tries to move the shard into its source store", async () => {
       const { at, settle, read } = await prepareMove(2);
       await at(from).put(state, "closed 2");
       await acceptShard(at(from), shard, 2);

@@ -93,19 +93,19 @@ describe("runbooks", () => {
         .filter(([, , shows]) => shows!.includes(sign))
         .map(([, cause]) => cause!);
 
-    it("don't take an unknown outcome for a bug: slow commits, elections and a lost majority give one", () => {
+    it("explain `outcome-unknown` by a lost majority, elections or slow commits, and not by a bug", () => {
       expect(causesOf("RstoreRequestsFailing", "`unknown`")).toEqual(["writes fail"]);
       expect(causesOf("RstoreProposalsFailing", "`outcome-unknown`").join()).toMatch(
         /no majority.*elections.*commits are slower/,
       );
     });
 
-    it("name the reason that a write gets without a majority, which is not `no-quorum`", () => {
+    it("give `no-leader`, and not `no-quorum`, as the sign of a lost majority", () => {
       expect(causesOf("RstoreProposalsFailing", "`no-leader`")).toContain("no majority");
       expect(causesOf("RstoreProposalsFailing", "`no-quorum`")).toEqual([]);
     });
 
-    it("name full disks and the limits besides those of requests as causes of refusals", () => {
+    it("list a full disk and the log line `request.refused` under RstoreRequestsRefused", () => {
       for (const sign of ["disk-low", "`request.refused`"])
         expect(causesOf("RstoreRequestsRefused", sign), sign).toHaveLength(1);
     });

@@ -21,7 +21,7 @@ export function trafficRow(): RowSpec {
       timeSeries({
         title: "Answers by code",
         description:
-          "All but ok is worth a look: unavailable and deadline_exceeded are the store's doing, unknown is a write that may have been applied, resource_exhausted is a limit or the quota.",
+          "Check every code except ok. unavailable: the store could not serve. deadline_exceeded: the store was slow, or the caller's deadline was short. unknown: a write may have been applied. resource_exhausted: a limit or the quota was reached.",
         noData: noRequests,
         unit: "reqps",
         queries: one(rate("rstore_rpc_requests_total", "code"), "{{code}}"),

@@ -15,8 +15,9 @@ export async function abandonAtExit<T>(read: Promise<T>): Promise<T> {
 /**
  * Like `process.exit`, but does not wait for DNS lookups or for reads that `abandonAtExit` has marked.
  *
- * `process.exit` joins the threads of libuv, and their calls can't be canceled. Without a name server that takes up to a
- * minute, and on a mount that hangs it never ends. Meanwhile the process keeps its ports and locks, and no supervisor restarts it.
+ * `process.exit` joins the threads of libuv, and their calls can't be canceled. A lookup without an answer can take
+ * 40 seconds, and a read on a hanging mount may never return. Meanwhile the process keeps its ports and locks, and no
+ * supervisor restarts it.
  */
 export function endProcess(exitCode: number): never {
   // This listener is the last one, so the others still write the log and close the files.
@@ -35,6 +36,6 @@ function endThreads(exitCode: number): void {
     accessSync(execPath, constants.X_OK);
     process.execve?.(execPath, [execPath, "-e", `process.exit(${exitCode})`], { ...env, NODE_OPTIONS: "" });
   } catch {
-    // An upgrade may have removed this Node.js. The exit then waits.
+    // An upgrade may have deleted the Node.js binary. `process.exit` then continues, and waits for the threads.
   }
 }

@@ -117,7 +117,7 @@ function bounded(text: string): string {
   return shortened(text, TEXT_MAX_CHARACTERS);
 }
 
-/** The id of no member and no cluster. Fields keep these digits, because programs read them. */
+/** The id that means "no member" or "no cluster". Only the text shows it as `none`, because programs read the fields. */
 const NO_ID = "0".repeat(16);
 
 function fillIn(text: string, fields: ShownFields): string {

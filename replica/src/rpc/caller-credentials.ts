@@ -30,7 +30,7 @@ function certificateNameOf(socket: WithTls): string | undefined {
 
 type WithAddress = { readonly remoteAddress?: string | undefined; [addressKey]?: string | undefined };
 
-/** A port that listens on `[::]` sees the callers of IPv4 at mapped addresses. */
+/** Removes the prefix `::ffff:`, which IPv4 addresses have on a port that listens on `[::]`. */
 function addressOf(socket: WithAddress): string | undefined {
   socket[addressKey] ??= socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, "");
   return socket[addressKey];

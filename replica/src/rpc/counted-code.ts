@@ -23,7 +23,7 @@ export function countedCode({ code, rawMessage }: ConnectError): string {
   return counted(codeToString(code), rawMessage);
 }
 
-/** The codes by which alerts find requests that fail or are refused. */
+/** The error codes that the alerts RstoreRequestsFailing and RstoreRequestsRefused count. */
 const troubleCodes: ReadonlySet<number> = new Set([
   Code.DeadlineExceeded,
   Code.Internal,
@@ -32,7 +32,7 @@ const troubleCodes: ReadonlySet<number> = new Set([
   Code.Unknown,
 ]);
 
-/** Whether the operation may only lack the room that it shares with others. The client library then sends it again. */
+/** Whether the operation exceeded a size limit that the whole batch shares. The client library retries such an operation. */
 function lacksSharedRoom({ detail }: OperationError): boolean {
   const subject = detail?.subject;
   return (

@@ -1,6 +1,6 @@
 import type { AccessChange } from "../apply/access-change.ts";
 
-/** The user, role and issuer of a change, for the log. Contains no keys and no secrets. */
+/** Returns the names that a change affects, such as `user ada` and `role app`. They are safe to log. */
 export function namesIn(change: AccessChange): string[] {
   const names: string[] = [];
   if ("user" in change) names.push(`user ${change.user}`);

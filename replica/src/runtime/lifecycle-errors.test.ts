@@ -14,7 +14,7 @@ test("a diverged replica ends with its own exit code and says what to do (B14)",
   expect(fatal.message).toContain("remove the member and add a new, empty one");
 });
 
-test("a lost commit ends with a code that keeps the disk, and advises to stop the clients unless only this disk is old (B2)", () => {
+test("lost committed entries give exit code 80, with advice for one restored disk and for several (B2)", () => {
   expect(asFatal(new LostCommitError("this member has them"))).toMatchObject({
     exitCode: 80,
     message: expect.stringMatching(

@@ -347,7 +347,7 @@ test("a segment that is cut off is reported", async () => {
   expect(await salvaged(path)).toEqual({ ...both, laterWrites: "the end of the log is lost" });
 });
 
-test("an outdated raft/ hides neither the entries in log/ nor their loss", async () => {
+test("a salvage prefers log/ to an outdated raft/, and reports missing writes if log/ is gone", async () => {
   const moved = async (disk: WrittenDisk) => {
     await disk.directory.moveLog();
     await disk.write(put("b", "berry"));

@@ -49,8 +49,9 @@ async function guessFormat(context: OpenContext): Promise<DirectoryFormat> {
 }
 
 /**
- * An interrupted move leaves a complete `raft/` beside `log/`. But a person may also have put an outdated one back, such
- * as from `lost+found`. The folder that is not chosen is deleted later, so this throws if the two can't be compared.
+ * Returns true if `log/` is newer than `raft/`. After an interrupted move, `raft/` is the complete log. After a repair of the
+ * file system, it may be an old log that a person copied from `lost+found`. Throws if the folders belong to different
+ * members, because the older folder is deleted later.
  */
 async function isRaftOutdated(context: OpenContext): Promise<boolean> {
   const segments = await openSegments(context, { mayBeCopy: true });
