@@ -44,7 +44,7 @@ export async function readCertificate(
   const own = certificateOfKey({ cert, certFile, key, keyFile });
   if (caFile !== undefined && ca !== undefined) firstCertificate(ca, caFile);
   createSecureContext({ cert, key, ca });
-  const ending = ca === undefined ? publicEnding(own, cert) : firstEnding(own, [cert, ca]);
+  const ending = ca === undefined ? publicEnding(own, cert) : firstEnding(own, [cert], ca);
   return {
     cert,
     key,

@@ -5,13 +5,19 @@ import { certificatesIn } from "@rstore/proto/program/pem-files";
  * The certificate that ends first among `own` and its authorities in these PEM files. Callers refuse `own` from then on. Of
  * several chains, such as those of a renewed authority, the one that lasts longest counts. If `own` and an authority end
  * together, the authority is returned. Issuers shorten certificates to their own end, so renewing `own` would not help.
+ *
+ * OpenSSL prefers an issuer in the `trusted` file, even an expired one. A renewed copy in `pems` therefore does not count.
  */
-export function firstEnding(own: X509Certificate, pems: readonly Buffer[]): X509Certificate {
-  const texts = pems.flatMap(certificatesIn);
-  const others = [...new Set(texts)]
-    .map((text) => new X509Certificate(text))
-    .filter(({ raw }) => !raw.equals(own.raw));
-  return firstInChain(own, others);
+export function firstEnding(
+  own: X509Certificate,
+  pems: readonly Buffer[],
+  trusted?: Buffer,
+): X509Certificate {
+  const othersIn = (files: readonly Buffer[]): X509Certificate[] =>
+    [...new Set(files.flatMap(certificatesIn))]
+      .map((text) => new X509Certificate(text))
+      .filter(({ raw }) => !raw.equals(own.raw));
+  return firstInChain(own, [othersIn(trusted === undefined ? [] : [trusted]), othersIn(pems)]);
 }
 
 /** Whether the PEM file `before` has the intermediate authority that issued the certificate in `next`, and `next` lacks it. */
@@ -24,10 +30,12 @@ export function dropsIntermediate(before: Buffer, next: Buffer): boolean {
   return issuersIn(next).length === 0 && issuersIn(before).some((issuer) => !isIssuedBy(issuer, issuer));
 }
 
-function firstInChain(certificate: X509Certificate, others: readonly X509Certificate[]): X509Certificate {
+/** The issuers come from the first of the `sources` that has one. */
+function firstInChain(certificate: X509Certificate, sources: readonly X509Certificate[][]): X509Certificate {
   if (isIssuedBy(certificate, certificate)) return certificate;
-  const issuers = others.filter((other) => isIssuedBy(certificate, other));
-  const rest = others.filter((other) => !issuers.includes(other));
+  const found = sources.map((others) => others.filter((other) => isIssuedBy(certificate, other)));
+  const issuers = found.find(({ length }) => length > 0) ?? [];
+  const rest = sources.map((others) => others.filter((other) => !issuers.includes(other)));
   const [best] = issuers.map((issuer) => firstInChain(issuer, rest)).sort((a, b) => endsMs(b) - endsMs(a));
   return best !== undefined && endsMs(best) <= endsMs(certificate) ? best : certificate;
 }

@@ -142,6 +142,25 @@ describe("a certificate whose authority ends first", () => {
     expect((await open()).current.endsMs).toBe(nowMs + 365 * DAY_MS);
   });
 
+  test.each(["root", "site"] as const)(
+    "ends with the authority %s in the file of authorities, although its own file has a renewed copy",
+    async (name) => {
+      const root = opensslAuthority({ name: "root", days: 1000 });
+      const site = opensslAuthority({ name: "site", issuer: root, days: 1000 });
+      const { cert, key } = await issue(site);
+      const own = { cert: cert + site.cert + root.cert, key };
+      if (name === "root") save(own, opensslAuthority({ name, key: root.key, days: 30 }));
+      else save(own, opensslAuthority({ name, key: site.key, issuer: root, days: 30 }), root);
+      const certificate = await open();
+      expect(certificate.problems(nowMs + 31 * DAY_MS)).toEqual([
+        expect.stringContaining(`with its authority "O=Company, CN=${name}"`),
+      ]);
+      save(own, site, root);
+      await certificate.read();
+      expect(certificate.problems(nowMs + 31 * DAY_MS)).toEqual([]);
+    },
+  );
+
   test("does not end with the cross-signed copy of a root that clients trust by default", async () => {
     const root = opensslAuthority({ name: "root", days: 1000 });
     const issuer = opensslAuthority({ name: "old root" });
