@@ -38,6 +38,33 @@ test("a folder without the data of a replica stays as it is", async () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
+test("a folder whose log is that of another program stays as it is", async () => {
+  const folder = folderForTest();
+  writeFileSync(join(folder, "log"), "");
+  await expect(Survivor.open(folder, failed)).rejects.toThrow("has no data of a replica");
+  rmSync(join(folder, "log"));
+  mkdirSync(join(folder, "log"));
+  writeFileSync(join(folder, "log", "syslog"), "");
+  await expect(Survivor.open(folder, failed)).rejects.toThrow("has no data of a replica");
+  expect(readdirSync(folder)).toEqual(["log"]);
+});
+
+test("a folder with only a log that was never compacted can be recovered", async () => {
+  const [original, path] = [folderForTest(), folderForTest()];
+  const { member, close } = await openLoneMember({ path: original });
+  await member.writes.write([anyPut()], { deadlineMs: soon(), forward: false });
+  await close();
+  const directory = await openDataDirectory(original, { randomBytes, decodeConfiguration, onFatal: failed });
+  await directory.moveLog();
+  await directory.close();
+  cpSync(join(original, "log"), join(path, "log"), { recursive: true });
+
+  const survivor = await Survivor.open(path, failed);
+  const report = survivor.report();
+  await survivor.close();
+  expect(report).toMatchObject({ revision: 2, keys: 1 });
+});
+
 test("the error for a damaged disk names its folder and advises to leave it out, since a recovery may read several", async () => {
   const path = folderForTest();
   const { close } = await openLoneMember({ path });

@@ -11,6 +11,7 @@ import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { layoutOf } from "../storage/layout.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
+import { hasSegments } from "../storage/segments/open-segments.ts";
 import { systemMachine } from "../storage/system/system-machine.ts";
 import type { DataDirectory } from "../storage/types.ts";
 
@@ -150,10 +151,10 @@ function recoveryError(dataDir: string, cause: FatalError): FatalError {
 
 /** Opening a directory creates what is missing in it, so a folder with anything else must not be opened. */
 export async function hasData(dataDir: string): Promise<boolean> {
-  const { superblock, raftFile, storeFile } = layoutOf(dataDir);
+  const { superblock, raftFile, storeFile, log } = layoutOf(dataDir);
   const files = [superblock, raftFile, storeFile];
   const found = await Promise.all(files.map((path) => systemMachine.files.stat(path)));
-  return found.some((one) => one !== undefined);
+  return found.some((one) => one !== undefined) || hasSegments(systemMachine.files, log);
 }
 
 /** The time at which the leader proposed the entry. */

@@ -341,6 +341,15 @@ function changeLogAt(path: string, text: string, change: (bytes: Buffer, at: num
   }
 }
 
+test("a folder with only a log that was never compacted gives its keys", async () => {
+  const disk = await WrittenDisk.create(folderForTest());
+  await disk.write(put("a", "apple"), put("b", "banana"));
+  await disk.directory.close();
+  const path = folderForTest();
+  cpSync(join(disk.directory.path, "log"), join(path, "log"), { recursive: true });
+  expect(await salvaged(path)).toEqual(both);
+});
+
 test("a segment that is cut off is reported", async () => {
   const path = await written((disk) => disk.write(put("b", "berry".repeat(100))));
   changeLogAt(path, "berry", (bytes, at) => bytes.subarray(0, at));

@@ -5,7 +5,9 @@ import { formatId } from "@rstore/proto/words/ids";
 import { isRemovedName } from "@rstore/proto/words/removed-prefix";
 import { FatalError } from "../errors.ts";
 import { type Layout, layoutOf } from "../storage/layout.ts";
+import { hasSegments } from "../storage/segments/open-segments.ts";
 import { lockDirectory } from "../storage/system/directory-lock.ts";
+import { systemMachine } from "../storage/system/system-machine.ts";
 import { DamagedLmdb } from "./damaged-lmdb.ts";
 import { listKeys } from "./list-keys.ts";
 import { readLog, type SalvagedLog } from "./read-log.ts";
@@ -27,7 +29,8 @@ export async function salvage(
 ): Promise<SalvageResult> {
   const layout = layoutOf(dataDir);
   const path = chooseStore(layout);
-  if (![path, layout.raftFile, layout.superblock].some(exists)) {
+  const hasFiles = [path, layout.raftFile, layout.superblock].some(exists);
+  if (!hasFiles && !(await hasSegments(systemMachine.files, layout.log))) {
     throw new FatalError(
       "wrongDirectory",
       `${dataDir} has no data of a replica: name the folder that contains store/. After a repair of the file system, look in its lost+found (docs/guide/salvage.md)`,

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { measureSpace } from "../disk-space.ts";
 import { raiseWriteFailure } from "../guard-write.ts";
-import type { LogFile } from "../machine.types.ts";
+import type { FileSystem, LogFile } from "../machine.types.ts";
 import { corrupt, corruptLogMessage, type LogState, type OpenContext, unknownFormat } from "../open-raft.ts";
 import { systemAfter } from "../system/system-machine.ts";
 import { isCutOff } from "./frame.ts";
@@ -80,6 +80,11 @@ export function sortedSegments(names: readonly string[]): NamedSegment[] {
       return parsed ? [{ ...parsed, name }] : [];
     })
     .sort((a, b) => a.number - b.number);
+}
+
+/** Returns false if the folder is missing, or has only the files of another program. */
+export async function hasSegments(files: FileSystem, folder: string): Promise<boolean> {
+  return (await files.stat(folder))?.isFolder === true && sortedSegments(await files.list(folder)).length > 0;
 }
 
 /**
