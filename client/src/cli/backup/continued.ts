@@ -2,7 +2,7 @@ import { messageFrom } from "../exit-codes.ts";
 import { MissingKeyError } from "./backup-error.ts";
 import type { CreateOptions } from "./create-backup.ts";
 import type { MarkedEntry } from "./history-mark.ts";
-import { openBackup } from "./open-backup.ts";
+import { expectOpens } from "./open-backup.ts";
 import { newestChains } from "./plan-restore.ts";
 import { readHistory } from "./read-history.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -53,7 +53,7 @@ async function lastOf(
       }
     }
     for (entry of files.filter(({ bytes }, at) => at === 0 || bytes === 0)) {
-      if (entry !== last) await (await openBackup(target, entry, key)).close();
+      if (entry !== last) await expectOpens(target, entry, key);
     }
     return { ...last, mark };
   } catch (error) {

@@ -1,5 +1,5 @@
 import type { BackupTime } from "@rstore/proto/backup/sections";
-import { BackupError } from "./backup-error.ts";
+import { BackupError, WrongKeyError } from "./backup-error.ts";
 import { expectBackupsOf, placeOfCluster } from "./plan-restore.ts";
 import { readHistory } from "./read-history.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
@@ -63,17 +63,20 @@ export async function findRevision(
     const next = own.find(
       (entry) => entry.afterRevision > 0 && entry.afterRevision <= reached && entry.revision > reached,
     );
-    const notes =
-      next === undefined
-        ? []
-        : await readNotes(next).catch(async (cause: unknown) => {
-            throw await withAdvice(cause, target, next.name);
-          });
-    const found = next && revisionWithin(next, notes, timeMs);
-    if (next === undefined || found === undefined) {
-      const isClose = timeMs - reachedMs <= SAMPLE_EVERY_MS;
-      return { revision: reached, endsMs: isClose ? undefined : reachedMs, ...skew };
+    const isClose = timeMs - reachedMs <= SAMPLE_EVERY_MS;
+    const beforeGap = { revision: reached, endsMs: isClose ? undefined : reachedMs, ...skew };
+    if (next === undefined) return beforeGap;
+    let notes: readonly BackupTime[];
+    try {
+      notes = await readNotes(next);
+    } catch (cause) {
+      // The encryption key may have been replaced. A later backup of the same revision shows that the store was idle.
+      const wasIdle = own.some((entry) => entry.revision === reached && entry.timeMs > timeMs);
+      if (cause instanceof WrongKeyError && wasIdle) return { revision: reached, endsMs: undefined, ...skew };
+      throw await withAdvice(cause, target, next.name);
     }
+    const found = revisionWithin(next, notes, timeMs);
+    if (found === undefined) return beforeGap;
     if (reached === base.revision) skew ||= skewOfNextChange(base, notes);
     reached = Math.max(reached, found);
     if (reached < next.revision) return { revision: reached, endsMs: undefined, ...skew };

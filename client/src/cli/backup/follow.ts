@@ -8,7 +8,7 @@ import { BackupError, MissingKeyError, WrongKeyError } from "./backup-error.ts";
 import { type CreateOptions, createBackup, needsFullCopy, readParts, writeBackup } from "./create-backup.ts";
 import type { FollowState } from "./follow-state.ts";
 import type { MarkedEntry } from "./history-mark.ts";
-import { openBackup } from "./open-backup.ts";
+import { expectOpens } from "./open-backup.ts";
 import { backupsOf, isFurther, newestChains } from "./plan-restore.ts";
 import { notDeleted, Pruner } from "./pruner.ts";
 import { StallTimer } from "./stall-timer.ts";
@@ -170,7 +170,7 @@ export class Follower {
   async #checkKey(copy: BackupEntry): Promise<void> {
     const { key, state } = this.#options;
     try {
-      await (await openBackup(this.#target, copy, key)).close();
+      await expectOpens(this.#target, copy, key);
       state.keyProblem = undefined;
     } catch (error) {
       if (error instanceof WrongKeyError) {

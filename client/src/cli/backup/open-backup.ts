@@ -20,6 +20,15 @@ export async function openBackup(
   return reader;
 }
 
+/** Reads only the header of a backup. Throws the errors of `openBackup`, such as a WrongKeyError. */
+export async function expectOpens(
+  target: BackupTarget,
+  entry: BackupEntry,
+  key: Uint8Array | undefined,
+): Promise<void> {
+  await (await openBackup(target, entry, key)).close();
+}
+
 /** Throws a BackupError if the name of a backup describes another one. */
 export function expectNamedSo(
   entry: BackupEntry,

@@ -1,6 +1,6 @@
 import { CliError, exitCodes, messageFrom } from "../exit-codes.ts";
 import { MissingKeyError } from "./backup-error.ts";
-import { openBackup } from "./open-backup.ts";
+import { expectOpens } from "./open-backup.ts";
 import type { BackupEntry } from "./targets/backup-name.ts";
 import type { BackupTarget } from "./targets/target.types.ts";
 
@@ -36,7 +36,7 @@ async function isEncrypted(
   let problem: string | undefined;
   for (const entry of entries) {
     try {
-      await (await openBackup(target, entry, undefined)).close();
+      await expectOpens(target, entry, undefined);
       break;
     } catch (error) {
       if (error instanceof MissingKeyError) return true;

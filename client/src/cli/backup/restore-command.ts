@@ -8,7 +8,8 @@ import { readEncryptionKey } from "./encryption-key.ts";
 import { findRevision } from "./find-revision.ts";
 import { listEntries } from "./list-entries.ts";
 import { newClusterAdvice } from "./new-cluster-advice.ts";
-import { CLUSTERS_SHOWN, clustersIn, planRestore } from "./plan-restore.ts";
+import { planForKey } from "./plan-for-key.ts";
+import { CLUSTERS_SHOWN, clustersIn } from "./plan-restore.ts";
 import { type ReplicaFlags, replicaFlags } from "./replica-flags.ts";
 import { ReplicaTool } from "./replica-tool.ts";
 import { type RestorePart, readPlan, restoreParts } from "./restore-backup.ts";
@@ -179,7 +180,7 @@ export async function openBackups(
       );
     }
   }
-  const plan = planRestore(entries, target.name, { clusterId, revision, timeMs });
+  const plan = await planForKey(target, entries, { clusterId, revision, timeMs }, key);
   if (plan.gap !== undefined) {
     context.progress(
       `${plan.gap}: the newer increments can't be used, and revision ${plan.revision} is restored`,

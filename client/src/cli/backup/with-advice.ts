@@ -35,6 +35,11 @@ export async function withKeyAdvice(
   await other?.close();
   // An unencrypted backup opens with any key, so it does not show that this key is right.
   if (other?.header.encryption === undefined) return cause;
+  if (failed.timeMs < copy.timeMs && failed.revision === copy.revision) {
+    // The restore is to a time before the key was replaced. With the old key, `--without` is not needed.
+    const replaced = new Date(copy.timeMs).toISOString();
+    return new WrongKeyError(`${cause.message}: give the key that was used before ${replaced}`, { cause });
+  }
   const message =
     failed === copy
       ? `${cause.message}, but the last increment is readable: add --without ${copy.name}`
