@@ -85,7 +85,7 @@ export async function isDatabase(path: string): Promise<boolean> {
 async function verifyHash(path: string): Promise<void> {
   const { size } = await stat(path);
   if (size % SECTOR_BYTES !== HASH_BYTES) {
-    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of a whole copy of member/snap/db, without the writes that are only in member/wal. If you still have that folder, start etcd on a copy of the data directory instead, with \`--force-new-cluster\` if it had several members. A file that is cut off can't be restored`;
+    const message = `${path} has no checksum at its end: it is cut off, or a copy of a running etcd's file. Take it with \`etcdctl snapshot save\`. If the etcd is lost, \`etcdutl snapshot restore --skip-hash-check\` makes a new one of a whole copy of member/snap/db, without the writes that are only in member/wal. If you still have that folder, start etcd on a copy of the data directory instead, and of its \`--wal-dir\` if it has one. Add \`--force-new-cluster\` if it had several members. A file that is cut off can't be restored`;
     throw new BackupError(message);
   }
   const hash = createHash("sha256");

@@ -12,7 +12,7 @@ export async function refuseEtcdFolder(folder: string): Promise<void> {
   for (const database of ["member/snap/db", "snap/db", "db"]) {
     if (!(await isDatabaseFile(join(folder, database)))) continue;
     throw new BackupError(
-      `${folder} has no backup, but the files of an etcd. Save a snapshot of the running etcd with \`etcdctl snapshot save snapshot.db\`, and restore that file. If the etcd has lost its majority, first start \`etcd --force-new-cluster\` on a copy of a member's data directory. That etcd may lack the last writes`,
+      `${folder} has no backup, but the files of an etcd. Save a snapshot of the running etcd with \`etcdctl snapshot save snapshot.db\`, and restore that file. If the etcd has lost its majority, first start \`etcd --force-new-cluster\` on a copy of a voting member's data directory, and of its \`--wal-dir\` if it has one. That etcd may lack the last writes`,
     );
   }
   const names = await readdir(folder).catch(() => []);
