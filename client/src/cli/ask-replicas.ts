@@ -31,14 +31,34 @@ export async function askOne<T>(
 }
 
 /** Asks with the user first, so that a wrong password is reported. */
-export async function askStatus(
+export function askStatus(
   context: CommandContext,
   endpoint: string,
   timeoutMs: number,
 ): Promise<EndpointResult<ReplicaStatus>> {
-  const asked = await askOne(context, endpoint, (client) => client.status({ endpoint }), timeoutMs);
-  if (!cannotCheckUser(asked.error) || (await context.identity()).auth === undefined) return asked;
-  return askWithoutUser(context, endpoint, timeoutMs);
+  return askRepeatedly(context, endpoint, timeoutMs, (ask) => ask(timeoutMs));
+}
+
+type AskStatus = (timeoutMs: number) => Promise<EndpointResult<ReplicaStatus>>;
+
+/**
+ * Calls `run` with a function that asks a replica for its status. All attempts share one client, so a slow connection
+ * keeps opening after an attempt has timed out. `expectedMs` is the waiting time that a terminal shows.
+ */
+async function askRepeatedly(
+  context: CommandContext,
+  endpoint: string,
+  expectedMs: number,
+  run: (ask: AskStatus) => Promise<EndpointResult<ReplicaStatus>>,
+): Promise<EndpointResult<ReplicaStatus>> {
+  const call = (client: Client) =>
+    run(async (timeoutMs) => {
+      const asked = await resultOf(endpoint, () => client.status({ endpoint, timeoutMs }));
+      if (!cannotCheckUser(asked.error) || (await context.identity()).auth === undefined) return asked;
+      return askWithoutUser(context, endpoint, timeoutMs);
+    });
+  const { result, error } = await askOne(context, endpoint, call, expectedMs);
+  return result ?? { endpoint, ...(error && { error }) };
 }
 
 async function askWithoutUser(
@@ -114,6 +134,8 @@ export async function statusForCheck(
 
 interface StatusAttempt extends EndpointResult<ReplicaStatus> {
   readonly allowedMs: number;
+  /** The attempt's deadline, counted from the first attempt. */
+  readonly untilMs: number;
   /** The attempt had all the time that the command had left. */
   readonly isLast: boolean;
 }
@@ -129,27 +151,27 @@ export async function eachStatus(
   const { timeout } = context.options;
   const beganMs = performance.now();
   let fastestMs = Number.POSITIVE_INFINITY;
-  const attempt = async (endpoint: string, allowedMs: number): Promise<StatusAttempt> => {
-    const askedMs = performance.now();
-    const leftMs = Math.max(1, beganMs + timeout - askedMs);
-    const asked = await askStatus(context, endpoint, Math.min(leftMs, allowedMs));
+  const attempt = async (ask: AskStatus, allowedMs: number): Promise<StatusAttempt> => {
+    const usedMs = performance.now() - beganMs;
+    const leftMs = Math.max(1, timeout - usedMs);
+    const asked = await ask(Math.min(leftMs, allowedMs));
     // An answer without a user has waited for the login first, so its time says nothing about the distance.
-    const tookMs = asked.withoutUser === true ? 0 : performance.now() - askedMs;
+    const tookMs = asked.withoutUser === true ? 0 : performance.now() - beganMs;
     if (asked.result !== undefined) fastestMs = Math.min(fastestMs, tookMs);
-    return { ...asked, allowedMs, isLast: leftMs <= allowedMs };
+    return { ...asked, allowedMs, untilMs: usedMs + allowedMs, isLast: leftMs <= allowedMs };
   };
-  const needsMoreTime = ({ error, allowedMs, isLast }: StatusAttempt): boolean =>
-    exitCodeFrom(error) === exitCodes.unavailable && !isLast && allowedMs < fastestMs + laterMs;
-  const one = async (endpoint: string): Promise<EndpointResult<ReplicaStatus>> => {
-    const waitMs = silentMs(context);
-    let newest = await askAgainIfSilent((ms) => attempt(endpoint, ms), silentMinMs, waitMs);
-    while (needsMoreTime(newest)) newest = await attempt(endpoint, Math.max(2 * newest.allowedMs, waitMs));
-    const { allowedMs: _, isLast, ...asked } = newest;
+  const needsMoreTime = ({ error, untilMs, isLast }: StatusAttempt): boolean =>
+    exitCodeFrom(error) === exitCodes.unavailable && !isLast && untilMs < fastestMs + laterMs;
+  const waitMs = silentMs(context);
+  const one = async (ask: AskStatus): Promise<EndpointResult<ReplicaStatus>> => {
+    let newest = await askAgainIfSilent((ms) => attempt(ask, ms), silentMinMs, waitMs);
+    while (needsMoreTime(newest)) newest = await attempt(ask, Math.max(2 * newest.allowedMs, waitMs));
+    const { allowedMs: _, untilMs: __, isLast, ...asked } = newest;
     if (asked.error === undefined) return asked;
     const time = isLast ? timeoutText(timeout) : `within ${Math.round(performance.now() - beganMs)} ms`;
     return { ...asked, error: withWholeTime(asked.error, time) };
   };
-  return Promise.all(endpoints.map(one));
+  return Promise.all(endpoints.map((endpoint) => askRepeatedly(context, endpoint, waitMs, one)));
 }
 
 interface EndpointsToAsk {

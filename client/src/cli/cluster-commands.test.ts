@@ -195,6 +195,31 @@ test("status waits longer than a quarter of the timeout while no replica has ans
   expect(run).toMatchObject({ code: 0 });
 });
 
+test.each(["status --only", "version"])(
+  "%s goes on with a connection that takes most of the timeout to open, as on a busy machine",
+  async (command) => {
+    // No single attempt is long enough: they have 2 s, 2.5 s, 5 s and the rest.
+    const proxy = await new TcpProxy((await replicaOf(1n)).url, { handshakeMs: 6_000 }).start();
+    onTestFinished(() => proxy.stop());
+    const run = await runCli(["--endpoints", proxy.url, "--timeout", "10s", ...command.split(" ")]);
+    expect(run).toMatchObject({ code: 0, stderr: "" });
+    expect(run.stdout).not.toMatch(/unreachable|no answer/);
+  },
+);
+
+test("status advises a longer timeout if the members that it has learned of are silent", async () => {
+  const silent = await replicaOf(1n);
+  silent.hooks.maintenance = { status: () => new Promise(() => {}) };
+  const run = await runCli([
+    "--endpoints",
+    (await replicaOf(1n, silent.url)).url,
+    "--timeout",
+    "2s",
+    "status",
+  ]);
+  expect(run).toMatchObject({ code: 6, stderr: expect.stringContaining("raise --timeout") });
+});
+
 test("health --members names a missing connection between members that have other problems", async () => {
   const fakes = [await replica(), await replica()];
   const members = fakes.map(({ url }, at) => ({ id: BigInt(at + 1), name: `r${at + 1}`, clientUrl: url }));

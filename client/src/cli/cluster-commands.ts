@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
-import { RstoreError } from "../errors.ts";
+import { isSilence, RstoreError } from "../errors.ts";
 import type { HashResult, ReplicaStatus } from "../types.ts";
 import { version } from "../version.ts";
 import { example } from "./arguments.ts";
@@ -70,7 +70,7 @@ function addStatus(program: Command, io: CliIo): void {
       const statuses = all.map(({ result }) => result);
       const split = splitText(statuses);
       if (split !== undefined) context.progress(split);
-      if (statuses.every((one) => one === undefined)) throw noneReached(context, endpoints);
+      if (statuses.every((one) => one === undefined)) throw noneReached(context, all);
       if (incomplete !== undefined && statuses.some(canListMembers)) context.progress(incomplete);
       if (statuses.every(isBlank)) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
@@ -111,8 +111,11 @@ function missingMajorityText(all: readonly (ReplicaStatus | undefined)[]): strin
 }
 
 /** Members advertise addresses of their own network. Through a port-forward, only the given endpoint is reachable. */
-function noneReached(context: CommandContext, asked: readonly string[]): CliError {
-  const learned = asked.some((endpoint) => !context.endpoints.includes(endpoint));
+function noneReached(context: CommandContext, all: readonly EndpointResult<unknown>[]): CliError {
+  const learned = all.some(({ endpoint }) => !context.endpoints.includes(endpoint));
+  if (all.some(({ error }) => isSilence(error))) {
+    context.progress("if the members or this machine are very busy, or far apart, raise --timeout");
+  }
   const advice =
     "no member is reachable at the address that it advertises: check DNS and firewalls on this machine. From outside their network, such as through a port-forward, use --only to ask only the given endpoints. If all members have moved away from these addresses, see docs/guide/standalone.md#new-addresses";
   return new CliError(exitCodes.unavailable, learned ? advice : "");
