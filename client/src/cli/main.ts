@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import { endDespiteLookups, endProcess } from "@rstore/proto/program/end-process";
 import { ignoreDebuggerSignal } from "@rstore/proto/program/ignore-debugger-signal";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { exactArguments } from "./exact-arguments.ts";
@@ -16,7 +17,7 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     process.stderr.write(`rstore: can't write the output: ${nameSystemErrors(error.message, error)}\n`);
     hasReportedOutput = true;
   }
-  if (endsWithOutput) process.exit(isError ? 1 : 0);
+  if (endsWithOutput) endProcess(isError ? 1 : 0);
 });
 // If standard error is closed, errors can't be reported.
 process.stderr.on("error", () => {});
@@ -38,7 +39,7 @@ const throughNpm = process.env.npm_command !== undefined;
 Object.assign(process.env, podVariables(process.argv, process.env));
 
 let stdin: Readable | undefined;
-process.exitCode = await run(exactArguments(process.argv.slice(2), { pids, throughNpm }), {
+const exitCode = await run(exactArguments(process.argv.slice(2), { pids, throughNpm }), {
   // Opened only by commands that read standard input.
   get stdin() {
     stdin ??= openStandardInput();
@@ -52,6 +53,8 @@ process.exitCode = await run(exactArguments(process.argv.slice(2), { pids, throu
     endsWithOutput = false;
   },
 });
+process.exitCode = exitCode;
+endDespiteLookups(exitCode);
 
 /** Absolute paths work in a folder that was deleted, too. */
 function currentFolder(): string {
