@@ -18,13 +18,14 @@ export function runOnBundledNode(name, script, launcherVariable) {
     console.error(`${name}: Node ${process.versions.node} can't run TypeScript: use Node 24, or ${advice}`);
     process.exit(1);
   }
+  // Listen before the child starts. Otherwise an early signal would end only this process.
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
+    process.on(signal, () => child.kill(signal));
+  }
   const child = spawn(node, [fileURLToPath(script), ...process.argv.slice(2)], {
     stdio: ["inherit", "inherit", "inherit", "ipc"],
     env: { ...process.env, [launcherVariable]: String(process.pid) },
   });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"]) {
-    process.on(signal, () => child.kill(signal));
-  }
   child.on("error", (error) => {
     console.error(`${name}: can't run ${node}: ${error.message}`);
     process.exit(1);

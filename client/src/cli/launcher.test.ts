@@ -167,6 +167,27 @@ test("on an older Node, which lacks zstd, backups are read and written by the ne
   server.close();
 });
 
+test("on an older Node, a signal reaches the command line if it comes just after that process was started", () => {
+  const signalAtSpawn = `data:text/javascript,${encodeURIComponent(`
+    import { ChildProcess } from "node:child_process";
+    const { spawn, kill } = ChildProcess.prototype;
+    ChildProcess.prototype.spawn = function (options) {
+      const result = spawn.call(this, options);
+      process.kill(process.pid, "SIGTERM");
+      return result;
+    };
+    ChildProcess.prototype.kill = function (signal) {
+      console.log("passed on", signal);
+      return kill.call(this, signal);
+    };
+  `)}`;
+  const argv = ["--no-strip-types", "--import", signalAtSpawn, rstore, ...waiting];
+  expect(spawnSync(process.execPath, argv, { encoding: "utf8" })).toMatchObject({
+    stdout: "passed on SIGTERM\n",
+    signal: "SIGTERM",
+  });
+});
+
 test("on an older Node, the command line ends when its launcher is killed", async () => {
   const { child } = launch(true, ...waiting);
   await expect.poll(() => childrenOf(child.pid!).length, { timeout: 10_000 }).toBe(1);
