@@ -100,12 +100,12 @@ describe("runbooks", () => {
       );
     });
 
-    it("give `no-leader`, and not `no-quorum`, as the sign of a lost majority", () => {
+    it("say that writes fail with the reason `no-leader`, not `no-quorum`, when the majority is lost", () => {
       expect(causesOf("RstoreProposalsFailing", "`no-leader`")).toContain("no majority");
       expect(causesOf("RstoreProposalsFailing", "`no-quorum`")).toEqual([]);
     });
 
-    it("list a full disk and the log line `request.refused` under RstoreRequestsRefused", () => {
+    it("name a full disk as a cause of the alert RstoreRequestsRefused, and the log line `request.refused` as a sign", () => {
       for (const sign of ["disk-low", "`request.refused`"])
         expect(causesOf("RstoreRequestsRefused", sign), sign).toHaveLength(1);
     });
@@ -173,7 +173,8 @@ describe("alerts, dashboards and documents", () => {
     const metrics = queries.matchAll(
       /(?<![\w:])((?:rstore|process|nodejs)_\w+?)(?:_bucket|_sum|_count)?(?![\w:])/g,
     );
-    for (const [, metric] of metrics) expect(reference).toContain(`\`${metric}\``);
+    const names = new Set([...metrics].map(([, metric]) => metric));
+    expect([...names].filter((name) => !reference.includes(`\`${name}\``))).toEqual([]);
   });
 
   it("use only existing recorded series, and all of them", () => {

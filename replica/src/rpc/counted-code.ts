@@ -25,6 +25,7 @@ export function countedCode({ code, rawMessage }: ConnectError): string {
 
 /** The error codes that the alerts RstoreRequestsFailing and RstoreRequestsRefused count. */
 const troubleCodes: ReadonlySet<number> = new Set([
+  Code.DataLoss,
   Code.DeadlineExceeded,
   Code.Internal,
   Code.ResourceExhausted,
