@@ -9,6 +9,7 @@ import { GuardedReplica } from "@rstore/replica/internal/guard/guarded-replica";
 import { Identities } from "@rstore/replica/internal/guard/identities";
 import type { Logger } from "@rstore/replica/internal/log";
 import { Metrics } from "@rstore/replica/internal/metrics";
+import { createBackupApi } from "@rstore/replica/internal/rpc/backup-service";
 import { createClientServer } from "@rstore/replica/internal/rpc/client-server";
 import { testLimits } from "@rstore/replica/internal/rpc/fake-replica";
 import { replicaOf } from "@rstore/replica/internal/rpc/member-harness";
@@ -46,7 +47,10 @@ export async function openSecuredStore(log?: Logger): Promise<SecuredStore> {
   const server = await createClientServer({
     api,
     logins,
-    apis: [createEtcdApi({ api, logins, config, limits, metrics, isFull: () => false })],
+    apis: [
+      createBackupApi(api, { limits }),
+      createEtcdApi({ api, logins, config, limits, metrics, isFull: () => false }),
+    ],
     limits,
     metrics,
     listen: { host: "127.0.0.1", port: 0 },

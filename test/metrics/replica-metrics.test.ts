@@ -1,22 +1,14 @@
 import { execFileSync } from "node:child_process";
-import { Health } from "@rstore/proto/grpc/health/v1/health";
 import { libraryMetrics } from "@rstore/proto/program/library-metrics";
-import { AccessService } from "@rstore/proto/rstore/v1/access";
-import { BackupService } from "@rstore/proto/rstore/v1/backup";
-import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
-import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { LeaseService } from "@rstore/proto/rstore/v1/lease";
-import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
-import { WatchService } from "@rstore/proto/rstore/v1/watch";
 import { announced, missingProgram } from "@rstore/proto/testing/skips";
 import { formatId } from "@rstore/proto/words/ids";
 import { replicaDefinitions } from "@rstore/replica/internal/metrics/definitions";
 import { messageKinds, peerStreams } from "@rstore/replica/internal/metrics/traffic";
 import { beforeAll, describe, expect, it } from "vitest";
+import { clientMethods, clientServices } from "../cluster/client-services.ts";
 import { eventually } from "../cluster/eventually.ts";
 import type { ReplicaProcess } from "../cluster/replica-process.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
-import { etcdServices } from "../etcd/answered-calls.ts";
 import { type DefinedMetric, labelViolations } from "./check-labels.ts";
 import { type Exposition, scrape } from "./exposition.ts";
 
@@ -54,26 +46,14 @@ const mayStayZero = new Set([
   "rstore_watch_compacted_total",
 ]);
 
-const services = [
-  KvService,
-  LeaseService,
-  WatchService,
-  ClusterService,
-  MaintenanceService,
-  AccessService,
-  BackupService,
-  Health,
-  ...etcdServices,
-];
 const plainMethods = ["GetKey", "PutKey", "DeleteKey", "Status"];
 
 function isMethod(label: string, value: string): boolean {
   const reflection = value.startsWith("grpc.reflection.") || value === "ServerReflectionInfo";
-  if (reflection || services.some(({ typeName }) => label === "service" && typeName === value)) return true;
+  if (reflection || clientServices.some(({ typeName }) => label === "service" && typeName === value))
+    return true;
   if (label === "service") return value === "plain";
-  return (
-    plainMethods.includes(value) || services.some((one) => one.methods.some(({ name }) => name === value))
-  );
+  return plainMethods.includes(value) || clientMethods.some(({ name }) => name === value);
 }
 
 describe("the metrics of three replicas after writes, an election and a snapshot", () => {

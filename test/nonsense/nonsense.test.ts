@@ -1,36 +1,16 @@
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { toBinary } from "@bufbuild/protobuf";
-import { Health } from "@rstore/proto/grpc/health/v1/health";
-import { AccessService } from "@rstore/proto/rstore/v1/access";
-import { BackupService } from "@rstore/proto/rstore/v1/backup";
-import { ClusterService } from "@rstore/proto/rstore/v1/cluster";
+import { type DescMethod, toBinary } from "@bufbuild/protobuf";
 import { DiagnosticsService } from "@rstore/proto/rstore/v1/diagnostics";
-import { KvService } from "@rstore/proto/rstore/v1/kv";
-import { LeaseService } from "@rstore/proto/rstore/v1/lease";
-import { MaintenanceService } from "@rstore/proto/rstore/v1/maintenance";
 import { MembershipService } from "@rstore/proto/rstore/v1/membership";
-import { WatchService } from "@rstore/proto/rstore/v1/watch";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { clientMethods, pathOf } from "../cluster/client-services.ts";
 import { useCluster } from "../cluster/use-cluster.ts";
 import { etcdServices } from "../etcd/answered-calls.ts";
 import { mangled, noise, randomMessage } from "./random-message.ts";
 import { envelope, RawCalls } from "./raw-calls.ts";
 
-const services = [
-  KvService,
-  LeaseService,
-  WatchService,
-  ClusterService,
-  MaintenanceService,
-  AccessService,
-  BackupService,
-  DiagnosticsService,
-  Health,
-  ...etcdServices,
-];
-const methods = services.flatMap((service) => service.methods.map((method) => ({ service, method })));
 const etcdNames = new Set(etcdServices.map(({ typeName }) => typeName));
 const [unknown, internal] = [2, 13];
 /** These calls wait for something. */
@@ -61,20 +41,19 @@ describe(`nonsense, seed ${seed}`, () => {
     const random = new SeededRandom(seed);
     const calls = new RawCalls(cluster().replica(0).clientUrl);
     const problems: string[] = [];
-    const call = async ({ service, method }: (typeof methods)[number]): Promise<void> => {
+    const call = async (method: DescMethod): Promise<void> => {
       const body = envelope(mangled(toBinary(method.input, randomMessage(method.input, random)), random));
       const timeout = method.methodKind === "unary" && !waiting.has(method.name) ? "30S" : "1S";
-      const { status, message } = await calls.send(`/${service.typeName}/${method.name}`, body, timeout);
+      const { status, message } = await calls.send(pathOf(method), body, timeout);
       const isRefusal = status !== undefined && status !== unknown && status !== internal;
       // etcd's texts belong to the status Unknown, as does a write that took too long. gRPC reports bytes that are no
       // message as internal errors.
-      const isText = status === unknown && (etcdNames.has(service.typeName) || message.includes("deadline"));
+      const isText =
+        status === unknown && (etcdNames.has(method.parent.typeName) || message.includes("deadline"));
       if (isRefusal || isText || message.startsWith("parse binary: ")) return;
-      problems.push(
-        `${service.typeName}/${method.name}: ${status} ${message} ${Buffer.from(body).toString("base64")}`,
-      );
+      problems.push(`${pathOf(method)}: ${status} ${message} ${Buffer.from(body).toString("base64")}`);
     };
-    for (let round = 0; round < 10; round++) await Promise.all(methods.map(call));
+    for (let round = 0; round < 10; round++) await Promise.all(clientMethods.map(call));
     calls.close();
     expect(problems).toEqual([]);
   });
@@ -87,17 +66,9 @@ describe(`nonsense, seed ${seed}`, () => {
     ["nothing", () => new Uint8Array(0)],
   ])("in the frame of a call is refused: %s", async (_, bodyOf) => {
     const calls = new RawCalls(cluster().replica(0).clientUrl);
-    for (const { service, method } of methods) {
-      const { status } = await calls.send(
-        `/${service.typeName}/${method.name}`,
-        bodyOf(Uint8Array.of(10, 1, 97)),
-        "1S",
-      );
-      expect([service.typeName, method.name, status]).toEqual([
-        service.typeName,
-        method.name,
-        expect.any(Number),
-      ]);
+    for (const method of clientMethods) {
+      const { status } = await calls.send(pathOf(method), bodyOf(Uint8Array.of(10, 1, 97)), "1S");
+      expect(status, pathOf(method)).toEqual(expect.any(Number));
     }
     calls.close();
   });
@@ -133,12 +104,9 @@ describe(`nonsense, seed ${seed}`, () => {
     const random = new SeededRandom(seed);
     const calls = new RawCalls(cluster().replica(1).peerUrl);
     // Mangled only, because a random message may be a valid change of the members.
-    for (const method of MembershipService.methods) {
+    for (const method of [...MembershipService.methods, ...DiagnosticsService.methods]) {
       for (let round = 0; round < 20; round++) {
-        const { status } = await calls.send(
-          `/${MembershipService.typeName}/${method.name}`,
-          envelope(noise(500, random)),
-        );
+        const { status } = await calls.send(pathOf(method), envelope(noise(500, random)));
         expect(status).toEqual(expect.any(Number));
         expect(status).not.toBe(0);
       }

@@ -19,19 +19,26 @@ const BACKUPS_MAX = 4;
 /** BackupService on the client port. */
 export function createBackupApi(api: ReplicaApi, options: ServiceOptions): ClientApi {
   const open = new Set<AbortSignal>();
+  const countOpen = (signal: AbortSignal): void => {
+    signal.throwIfAborted();
+    if (open.size >= BACKUPS_MAX) {
+      const message = `this member already answers ${BACKUPS_MAX} backups: wait until one ends, or use another member`;
+      throw new ReplicaError("limit-exceeded", message, { detail: { limit: BACKUPS_MAX } });
+    }
+    open.add(signal);
+    signal.addEventListener("abort", () => open.delete(signal), { once: true });
+  };
   const routes = (router: ConnectRouter): void => {
     router.service(BackupService, {
       readBackup: (request, context) =>
         answerStream(context, options, async function* (call) {
-          if (open.size >= BACKUPS_MAX) {
-            const message = `this member already answers ${BACKUPS_MAX} backups: wait until one ends, or use another member`;
-            throw new ReplicaError("limit-exceeded", message, { detail: { limit: BACKUPS_MAX } });
-          }
           const { signal } = context;
-          open.add(signal);
-          signal.addEventListener("abort", () => open.delete(signal), { once: true });
           try {
-            yield* answer(api, request, { call, signal });
+            for await (const response of answer(api, request, { call, signal })) {
+              // The caller's right has been checked by now. Otherwise callers without it could keep all backups out.
+              if (response.part.case === "begin") countOpen(signal);
+              yield response;
+            }
           } finally {
             open.delete(signal);
           }
