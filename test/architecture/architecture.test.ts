@@ -1,6 +1,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
+import {
+  resourceSchema,
+  type Schema,
+} from "@rstore/operator/internal/api/v1alpha1/custom-resource-definition";
 import { announced } from "@rstore/proto/testing/skips";
 import { configSchema, environmentName } from "@rstore/replica/internal/runtime/config";
 import { describe, expect, it } from "vitest";
@@ -28,6 +32,12 @@ function expectNone(violations: readonly Violation[]): void {
 
 const withoutGit = !existsSync(join(repositoryRoot, ".git")) && "they need a clone with Git";
 
+/** The words in the production code of a folder, without the files whose paths match `except`. */
+function wordsIn(folder: string, except: RegExp): ReadonlySet<string> {
+  const files = sources.filter(({ path }) => path.startsWith(folder) && !isTest(path) && !except.test(path));
+  return new Set(files.flatMap(({ text }) => text.match(/\w+/g) ?? []));
+}
+
 describe("architecture rules of the repository", () => {
   it("imports between folders follow the table of allowed directions", () =>
     expectNone(checkDirections(sources)));
@@ -38,13 +48,21 @@ describe("architecture rules of the repository", () => {
     expectNone(checkAmbience(sources)));
   it("every file is imported by another one", () => expectNone(checkDeadFiles(sources)));
   it("every setting of a replica has an effect: code outside of the configuration reads it", () => {
-    const readers = sources.filter(
-      ({ path }) => path.startsWith("replica/src/") && !isTest(path) && !/\/config(-rules)?\.ts$/.test(path),
-    );
-    const words = new Set(readers.flatMap(({ text }) => text.match(/\w+/g) ?? []));
+    const words = wordsIn("replica/src/", /\/config(-rules)?\.ts$/);
     // Settings for TLS are read as `${port}TlsCertFile`.
     const isRead = (key: string) => words.has(key) || words.has(key.replace(/^[a-z]+(?=Tls)/, ""));
     expect(Object.keys(configSchema.shape).filter((key) => !isRead(key))).toEqual([]);
+  });
+  it("every field of the spec has an effect: code of the operator outside of api/ names it", () => {
+    const words = wordsIn("operator/src/", /\/api\//);
+    // Kubernetes gets these as they are.
+    const passedOn = ["resources", "affinity", "topologySpreadConstraints", "ipBlock"];
+    const unread = (schema: Schema, path: string): string[] =>
+      Object.entries((schema.items ?? schema).properties ?? {}).flatMap(([name, field]) => {
+        if (passedOn.includes(name)) return [];
+        return words.has(name) ? unread(field, `${path}.${name}`) : [`${path}.${name}`];
+      });
+    expect(unread(resourceSchema().properties.spec, "spec")).toEqual([]);
   });
   it("every variable in the template of pods is a setting of the replica, which ignores other variables", () => {
     const template = readRepositoryFile("operator/src/platform/kubernetes/pod-template.ts");
