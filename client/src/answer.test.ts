@@ -20,6 +20,15 @@ test.each([502, 503, 504])("HTTP %i of a proxy does not suggest that the address
   });
 });
 
+test("HTTP 500 of a proxy does not suggest that the address is wrong", () => {
+  expect(errorOf(500)).toMatchObject({
+    reason: "unavailable",
+    applied: "maybe",
+    message:
+      "https://a answered HTTP 500 (text/html); a proxy or another server there failed, or lost its connection to a replica",
+  });
+});
+
 test("HTTP 429 of a proxy does not suggest that the address is wrong", () => {
   expect(errorOf(429)).toMatchObject({
     reason: "unavailable",

@@ -59,6 +59,9 @@ function foreignError({ status, contentType }: Answer, url: string): AttemptErro
   else if (status === 431) hint = "the headers of the request are too large";
   else if (status >= 300 && status < 400) hint = "a proxy or another server there redirects the request";
   else if (status === 401 || status === 403) hint = "a proxy or another server there refuses access";
+  // Over HTTP/2, Apache httpd answers 500 instead of 502 if a replica fails before its response.
+  else if (status === 500)
+    hint = "a proxy or another server there failed, or lost its connection to a replica";
   else if (status >= 502 && status <= 504) hint = "a proxy there gets no answer from a replica";
   return new AttemptError("unavailable", `${problem}; ${hint}`, { applied: "maybe", endpointFailed: true });
 }

@@ -27,6 +27,14 @@ it("the advice distinguishes an unknown host name from a replica that does not r
   expect(adviceFrom(proxy)).toMatch(/is a replica running there/);
 });
 
+it.each([
+  ["https://a answered HTTP 500 (text/html)", /is a replica running there/],
+  ["https://a answered HTTP 429 (text/html)", /raise the limit of that proxy/],
+  ["https://a answered HTTP 431 (text/html)", /limit for headers/],
+])("the advice for '%s' does not call the address wrong", (message, advice) => {
+  expect(adviceFrom(new RstoreError("unavailable", message))).toMatch(advice);
+});
+
 it.each(["INVALID_PURPOSE", "INVALID_CA", "PATH_LENGTH_EXCEEDED", "UNSPECIFIED"])(
   "the advice for a certificate that fails with %s is to replace it, and not to start a replica",
   (code) => expect(adviceFrom(failedBy(code))).toContain("have a new certificate issued"),

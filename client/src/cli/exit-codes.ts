@@ -114,8 +114,8 @@ function connectionAdvice(error: RstoreError): string | undefined {
   return fault === undefined ? refusalAdvice(error) : adviceByFault[fault];
 }
 
-/** The statuses 502 to 504 come from a proxy, whose address may be right. */
-const otherService = /Protocol error|answered HTTP (?!50[2-4])/;
+/** The excluded statuses come from a proxy, whose address may be right. */
+const otherService = /Protocol error|answered HTTP (?!429|431|500|50[2-4])/;
 
 /** A server that refuses a connection sends its reason only as text. */
 function refusalAdvice({ message }: RstoreError): string | undefined {
@@ -126,6 +126,10 @@ function refusalAdvice({ message }: RstoreError): string | undefined {
     return "give yours with --cert-file and --key-file: `rstore certificates --admin NAME` makes one.";
   }
   if (/use an https? URL/.test(message)) return "change the URL in --endpoints or RSTORE_ENDPOINTS.";
+  if (message.includes("answered HTTP 429")) return "try again later, or raise the limit of that proxy.";
+  if (message.includes("answered HTTP 431")) {
+    return "use a shorter token, or raise the limit for headers if a proxy is at that address.";
+  }
   if (otherService.test(message)) {
     return "another service answers at that address: use the client port of a replica, 4001 by default, and http if it has no TLS.";
   }
