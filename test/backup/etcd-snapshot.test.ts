@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { create, toBinary } from "@bufbuild/protobuf";
@@ -138,6 +138,36 @@ it("a snapshot whose newest revisions were compacted away, as by etcd 3.4, is re
   const restore = await restoreCommandFor(buckets);
   expect(await rstoreJson(undefined, restore)).toMatchObject({ from: { revision: 12 } });
   expect(await storedIn(restore.at(-1)!)).toEqual({ revision: 1_000_000_012n, keys: 0 });
+});
+
+describe("a snapshot of an etcd whose revision was raised by --bump-revision", () => {
+  function restoreCommandAt(revision: bigint): Promise<string[]> {
+    const key = Buffer.from(`${revision.toString(16).padStart(16, "0")}5f${"0".repeat(16)}`, "hex");
+    const put = { key: Buffer.from("k"), version: 1n, createRevision: revision };
+    const value = toBinary(KeyValueSchema, create(KeyValueSchema, put));
+    return restoreCommandFor([{ name: "key", entries: () => [[{ key, value, valueBytes: value.length }]] }]);
+  }
+
+  it("is restored if the revision is a time in microseconds", async () => {
+    const restore = await restoreCommandAt(1_700_000_000_000_000n);
+    await rstoreJson(undefined, restore);
+    expect(await storedIn(restore.at(-1)!)).toEqual({ revision: 1_700_001_000_000_000n, keys: 1 });
+  });
+
+  it.each([
+    ["is a time in nanoseconds", 1_700_000_000_000_000_000n, "1000000000"],
+    ["exceeds the limit after it is raised", 8_500_000_000_000_000n, "1000000000000000"],
+    ["leaves room for only a few writes", 2n ** 53n - 10n, "0"],
+  ])("is refused if the revision %s", async (_, revision, raise) => {
+    const restore = await restoreCommandAt(revision);
+    expect(await rstore(undefined, [...restore, "--raise-revision", raise])).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(
+        /^rstore: the revision of the etcd, .* is too high.*--from-etcd[^\n]*\n$/,
+      ),
+    });
+    expect(existsSync(restore.at(-1)!)).toBe(false);
+  });
 });
 
 it.each([

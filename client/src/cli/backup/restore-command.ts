@@ -21,6 +21,9 @@ import { withAccessAdvice } from "./with-advice.ts";
 const OTHERS_ADVICE =
   "start the other replicas with empty data directories: each further restore makes another cluster";
 
+/** The revisions of a store end at 2⁵³ - 1. A store that begins here has room for 7 × 10¹² changes. */
+const FIRST_REVISION_MAX = 9e15;
+
 export interface RestoreFlags extends ReplicaFlags {
   readonly cluster?: string;
   readonly revision?: bigint;
@@ -121,6 +124,13 @@ async function openEtcd(
     throw new CliError(
       exitCodes.usage,
       `a snapshot of etcd is restored at its newest revision: leave out ${options}`,
+    );
+  }
+  if (snapshot.revision + Number(flags.raiseRevision) > FIRST_REVISION_MAX) {
+    await snapshot.close();
+    throw new CliError(
+      exitCodes.error,
+      `the revision of the etcd, about ${snapshot.revision.toExponential(2)}, is too high: with --raise-revision added, it must be at most ${FIRST_REVISION_MAX.toExponential()}. Copy the keys from a running etcd with "rstore import --from-etcd HOST:PORT" instead, which gives them new revisions`,
     );
   }
   // A snapshot that etcdctl saved from rstore contains no users, even if access control was on.
