@@ -87,6 +87,32 @@ it("works with an authority that signed its own certificate, with and without ca
   }
 });
 
+describe("intermediate authorities in ca.crt", () => {
+  async function isAcceptedByRoot(given: Certified): Promise<boolean> {
+    const authority = await adoptAuthority(given, undefined, nowMs);
+    expect(await adoptAuthority(given, authority, nowMs)).toBe(authority);
+    const { cert, key } = await issueServer(authority, ["localhost"], nowMs);
+    return isAccepted({ cert: cert + partsOf(authority).sent, key }, root.cert);
+  }
+
+  it("are sent to clients that trust only the root, in any order and also without the root", async () => {
+    const team = opensslAuthority({ name: "team", issuer: issuing });
+    const own = opensslAuthority({ name: "own", issuer: team });
+    expect(await isAcceptedByRoot({ ...own, ca: team.cert + issuing.cert + root.cert })).toBe(true);
+    expect(await isAcceptedByRoot({ ...own, ca: root.cert + issuing.cert + team.cert })).toBe(true);
+    expect(await isAcceptedByRoot({ ...own, cert: own.cert + team.cert, ca: issuing.cert })).toBe(true);
+  });
+
+  it("are left out if they are not above the authority, or end soon", async () => {
+    const own = opensslAuthority({ name: "own", issuer: issuing });
+    const other = opensslAuthority({ name: "other", issuer: root });
+    const ending = opensslAuthority({ name: "issuing", issuer: root, key: issuing.key, days: 6 });
+    const ca = other.cert + ending.cert + issuing.cert + root.cert;
+    const authority = await adoptAuthority({ ...own, ca }, undefined, nowMs);
+    expect(partsOf(authority).sent).toBe(own.cert + issuing.cert);
+  });
+});
+
 describe("an authority is refused, with advice, if", () => {
   const leaf = ["basicConstraints=CA:false"];
   const unable = ["basicConstraints=critical,CA:true", "keyUsage=critical,digitalSignature"];
@@ -98,7 +124,7 @@ describe("an authority is refused, with advice, if", () => {
       () => opensslAuthority({ name: "", issuer: root, extensions: leaf }),
       "a certificate without a subject in tls.crt is no authority",
     ],
-    ["it may not sign", () => opensslAuthority({ name: "a", extensions: unable }), "isCA: true"],
+    ["it may not sign", () => opensslAuthority({ name: "a", extensions: unable }), "keyCertSign"],
     ["the key is another one", () => ({ key: root.key }), "does not belong to the first certificate"],
     ["the key is damaged", () => ({ key: "none" }), "tls.key contains no private key"],
     ["the certificate is damaged", () => ({ cert: "none" }), "tls.crt contains no certificate"],

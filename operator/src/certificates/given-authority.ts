@@ -22,8 +22,9 @@ export async function adoptAuthority(
 ): Promise<Certified> {
   const unreadable = filesRefusal(given);
   if (unreadable !== undefined) throw new AuthorityError(unreadable);
-  const chain = normalizedCertificates(given.cert);
-  const roots = normalizedCertificates(given.ca).filter((cert) => isIssuedBy(cert, cert));
+  const authorities = normalizedCertificates(given.ca);
+  const roots = authorities.filter((cert) => isIssuedBy(cert, cert));
+  const chain = completeChain(normalizedCertificates(given.cert), authorities, nowMs);
   const [authority] = chain;
   if (authority === undefined) throw new AuthorityError("tls.crt is no certificate in PEM format");
   const key = createPrivateKey(given.key).export({ type: "pkcs8", format: "pem" }).toString();
@@ -51,13 +52,36 @@ export function partsOf({ cert }: Certified): { readonly anchor: string; readonl
   return { anchor, sent: chain.filter((one) => !isIssuedBy(one, one)).join("") };
 }
 
+/**
+ * Appends the intermediate authorities that only `ca.crt` has. Clients that trust only the root need them from the server.
+ * An authority that ends soon is left out, because it would make the whole chain unusable.
+ */
+function completeChain(
+  chain: readonly string[],
+  authorities: readonly string[],
+  nowMs: number,
+): readonly string[] {
+  const last = chain.at(-1);
+  if (last === undefined || isIssuedBy(last, last)) return chain;
+  const issuers = authorities.filter((cert) => !chain.includes(cert) && isIssuedBy(last, cert));
+  if (issuers.some((cert) => isIssuedBy(cert, cert))) return chain;
+  const issuer = issuers.find((cert) => endMsOf(cert) >= nowMs + LEFT_MIN_MS);
+  return issuer === undefined ? chain : completeChain([...chain, issuer], authorities, nowMs);
+}
+
+function endMsOf(cert: string): number {
+  return Date.parse(new X509Certificate(cert).validTo);
+}
+
 /** Returns when the first certificate of the chain ends. */
 function checkChain(chain: readonly string[], roots: readonly string[], nowMs: number): number {
   for (const cert of chain) {
     const { ca, subject } = new X509Certificate(cert);
     if (ca) continue;
     const name = subject ? subject.replaceAll("\n", ", ") : "a certificate without a subject";
-    throw new AuthorityError(`${name} in tls.crt is no authority: its Certificate needs \`isCA: true\``);
+    throw new AuthorityError(
+      `${name} in tls.crt is no authority: its Certificate needs \`isCA: true\`. With other tools, give it CA:TRUE and the key usage keyCertSign`,
+    );
   }
   const last = chain.at(-1)!;
   const issuers = isIssuedBy(last, last) ? [] : roots.filter((root) => isIssuedBy(last, root));
@@ -67,7 +91,7 @@ function checkChain(chain: readonly string[], roots: readonly string[], nowMs: n
       "an authority above it permits none below itself (path length 0), so clients would refuse its certificates: choose another issuer",
     );
   }
-  const endsMs = Math.min(...chain.map((cert) => Date.parse(new X509Certificate(cert).validTo)));
+  const endsMs = Math.min(...chain.map(endMsOf));
   if (endsMs >= nowMs + LEFT_MIN_MS) return endsMs;
   const ends = `${endsMs < nowMs ? "expired" : "ends"} at ${new Date(endsMs).toISOString()}`;
   throw new AuthorityError(
