@@ -70,7 +70,7 @@ export interface SlotScenario {
   readonly made?: number;
   /** The platform's message about the process. */
   readonly warning?: string;
-  /** A state, or `unreachable 30` for 30 seconds. `on` is the node's name. */
+  /** A state, `out-of-service tolerated`, or `unreachable 30` for 30 seconds. `on` is the node's name. */
   readonly node?: string;
   readonly on?: string;
 }
@@ -244,6 +244,7 @@ function replicaFrom(
 
 function nodeFrom(text: string, nowSeconds: number): NodeState {
   const [state, seconds] = text.split(" ");
+  if (text === "out-of-service tolerated") return { state: "out-of-service", isTolerated: true };
   if (state !== "unreachable") return { state: state as "ok" };
   return { state, since: (nowSeconds - Number(seconds)) * 1_000 };
 }

@@ -124,7 +124,11 @@ export function unknownValues({ spec, slots, configuration }: Scenario): string[
     ...(slots ?? []).flatMap((slot, index) => [
       ...check(`slots.${index}.claim`, slot?.claim, "none|deleting|lost|unbound|new|restored|kept-\\d"),
       ...check(`slots.${index}.replica`, slot?.replica, `none|deleting|(deleting )?(${oneOf(waiting)})`),
-      ...check(`slots.${index}.node`, slot?.node, "ok|gone|out-of-service|unknown|unreachable \\d+"),
+      ...check(
+        `slots.${index}.node`,
+        slot?.node,
+        "ok|gone|out-of-service( tolerated)?|unknown|unreachable \\d+",
+      ),
     ]),
   ];
 }

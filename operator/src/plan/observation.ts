@@ -140,7 +140,9 @@ export interface Replica {
 
 /** `unknown`: the operator may not read nodes. `since` in milliseconds since the epoch. */
 export type NodeState =
-  | { readonly state: "ok" | "gone" | "out-of-service" | "unknown" }
+  | { readonly state: "ok" | "gone" | "unknown" }
+  /** `isTolerated`: the process tolerates all taints of the node, so its successor can be placed there again. */
+  | { readonly state: "out-of-service"; readonly isTolerated?: true }
   | { readonly state: "unreachable"; readonly since: number };
 
 /** The last entry of a log, and about when the last write was proposed. */

@@ -360,6 +360,10 @@ function explainProcess(view: View, slot: Slot): Finding {
     const message = `the node of ${where} is unreachable. If the machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service, and the volume moves to another node`;
     return trouble("NodeUnreachable", message);
   }
+  if (node.state === "out-of-service" && node.isTolerated === true) {
+    const message = `the node of ${where} is out-of-service, but its pod tolerates all taints of that node and can be placed there again. Delete the node, or narrow spec.scheduling.tolerations`;
+    return trouble("NodeLost", message);
+  }
   if (node.state !== "ok") return trouble("NodeLost", `the node of ${where} is ${node.state}`);
   const seconds = view.input.spec.replaceAfterSeconds;
   const message =

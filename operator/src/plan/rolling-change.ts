@@ -53,7 +53,8 @@ export function planIdleRestarts(view: View): Outcome {
   }
   const unmade = orderedSlots(view).filter((slot) => isUnmade(view, slot));
   const template = maybeSetTemplate(view, "processes that serve nothing need the new template");
-  if (steps.length === 0 && (unmade.length === 0 || template.length === 0)) return {};
+  if (steps.length === 0 && (unmade.length === 0 || template.length === 0))
+    return orderedSlots(view).some(returnsToLostNode) ? { steps: template } : {};
   const message =
     steps.length > 0
       ? "processes that serve nothing are being restarted with the new template"
@@ -62,6 +63,11 @@ export function planIdleRestarts(view: View): Outcome {
           unmade.map(({ index }) => index),
         )}`;
   return { steps: [...template, ...steps], findings: [progress("Rolling", message)] };
+}
+
+/** Whether the successor of a silent process can be placed on the same lost node, unless it gets other tolerations. */
+function returnsToLostNode({ node, report }: Slot): boolean {
+  return report.kind === "silent" && node.state === "out-of-service" && node.isTolerated === true;
 }
 
 /**

@@ -425,6 +425,37 @@ conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Degraded: "True NodeLost: the node of slot 1 is out-of-service"
 ---
+title: "a process that tolerates the taints of an out-of-service node gets a corrected template, and the status advises it"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 30, node: out-of-service tolerated }
+    - { says: member c }
+steps:
+  - "setTemplate h2 # processes that serve nothing need the new template"
+  - "restartSlot 1 pod-1 force # the node of the process is out-of-service"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
+  Degraded: "True NodeLost: the node of slot 1 is out-of-service, but its pod tolerates all taints of that node and can be placed there again. Delete the node, or narrow spec.scheduling.tolerations"
+---
+title: "a process that can't return to an out-of-service node keeps its template until the store is at full strength"
+given:
+  template: { wanted: h2, current: h1 }
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 30, node: out-of-service }
+    - { says: member c }
+steps:
+  - "restartSlot 1 pod-1 force # the node of the process is out-of-service"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 1"
+  Degraded: "True NodeLost: the node of slot 1 is out-of-service"
+---
 title: "a lost volume on a healthy node is replaced"
 given:
   configuration: { voters: a b c, dead: b }

@@ -299,6 +299,30 @@ describe("a volume of a lost node can be attached elsewhere if another live node
   });
 });
 
+describe("a pod can return to a node that is out of service only if it tolerates all of its taints", () => {
+  const key = "node.kubernetes.io/out-of-service";
+  const taints = [
+    { key, value: "nodeshutdown", effect: "NoExecute" },
+    { key: "node.kubernetes.io/unreachable", effect: "NoSchedule" },
+    { key: "spot", effect: "PreferNoSchedule" },
+  ];
+  const unreachable = { key: "node.kubernetes.io/unreachable", operator: "Exists" };
+
+  it.each<[what: string, tolerations: object[], isTolerated: true | undefined]>([
+    ["it tolerates everything", [{ operator: "Exists" }], true],
+    ["it names each taint", [unreachable, { key, value: "nodeshutdown" }], true],
+    ["it names another value", [unreachable, { key, value: "other" }], undefined],
+    ["it tolerates one effect", [{ operator: "Exists", effect: "NoExecute" }], undefined],
+    ["it tolerates only an unreachable node", [unreachable], undefined],
+    ["it tolerates nothing", [], undefined],
+  ])("%s", async (_, tolerations, isTolerated) => {
+    const client = await clusterOf(anywhere, [{ ...node("n1", "Unknown", labels), spec: { taints } }]);
+    const pod = podOn("n1");
+    const slot = await slotOf({ client, claim, pod: { ...pod, spec: { ...pod.spec!, tolerations } } });
+    expect(slot.node).toEqual({ state: "out-of-service", isTolerated });
+  });
+});
+
 describe("a slot without a scheduled pod is where its volume can be used", () => {
   const key = "topology.topolvm.io/node";
   it.each<[what: string, nodes: readonly V1Node[], state: string]>([

@@ -94,13 +94,13 @@ async function placeFrom(
     fitting === undefined || fitting.some((node) => !isHere(node) && nodeState(node).state === "ok");
   if (name === undefined) return { node: stateOfAny(fitting), attachableElsewhere };
   const node = fitting?.find(isHere) ?? (await readNode(client, name));
-  return { node: nodeState(node), attachableElsewhere };
+  return { node: nodeState(node, pod), attachableElsewhere };
 }
 
 /** Without a process: the state of the best node that can use the volume. */
 function stateOfAny(fitting: readonly V1Node[] | undefined): NodeState {
   if (fitting === undefined) return { state: "ok" };
-  const states = fitting.map(nodeState);
+  const states = fitting.map((node) => nodeState(node));
   const order = ["ok", "unreachable", "out-of-service"] as const;
   const best = order.flatMap((state) => states.filter((one) => one.state === state));
   return best[0] ?? { state: "gone" };
