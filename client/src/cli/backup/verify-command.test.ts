@@ -106,6 +106,18 @@ test("verify names the clusters whose backups it does not read", async () => {
   expect((await runCli(["backup", "verify", folder, "--cluster", "00000000000000c1"])).stderr).toBe("");
 });
 
+test("verify says that a restore needs --cluster if the place has backups of several clusters", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 0, revision: 10 });
+  const { name } = (await target.list())[0]!;
+  await writeBackup(target, { afterRevision: 0, revision: 20 });
+  renameSync(join(folder, name), join(folder, name.replace("c1-", "c2-")));
+  const run = await runCli(["backup", "verify", folder]);
+  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining("a restore gives") });
+  expect(run.stderr).toContain("A restore needs --cluster, too");
+  expect((await runCli(["restore", folder])).stderr).toContain("choose one with --cluster");
+});
+
 test.each(["list", "verify"])(
   "backup %s reads a backup file of any name, as restore does",
   async (command) => {

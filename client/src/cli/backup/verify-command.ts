@@ -79,7 +79,7 @@ export async function verifyBackups(
   const canRestore = !plan.files.some((entry) => damaged.has(entry));
   const [, ...others] = clustersIn(all);
   if (flags.cluster === undefined && others.length > 0) {
-    const message = `${target.name} also has backups of other clusters, which are verified with --cluster`;
+    const message = `${target.name} also has backups of other clusters, which are verified with --cluster. A restore needs --cluster, too`;
     context.progress([message, ...others.slice(0, CLUSTERS_SHOWN)].join("\n  "));
   }
   const report = { ...planJson(plan), leases, verified, bytes, problems };
