@@ -15,7 +15,7 @@ export const tlsMessages = defineMessages({
   },
   "certificate.refused": {
     level: "error",
-    text: "the new TLS certificate for {port} is not used: {why}; the old one stays in use and is valid until {until}",
+    text: "the new TLS certificate for {port} is not used: {why}; the old one stays in use, with the expiry date {until}",
     fields: {
       port: "whom the port serves: clients, members or metrics",
       why: "what is wrong with the files",

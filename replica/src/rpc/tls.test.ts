@@ -359,4 +359,20 @@ describe("new files of a certificate", () => {
     await certificate.read();
     expect(await serial(url)).not.toBe(before);
   });
+
+  it("are refused without calling the old certificate valid, because it may have expired", async () => {
+    const texts: string[] = [];
+    const log = new ReplicaEvents({ level: "error", write: (_level, _fields, text) => texts.push(text) });
+    const certificate = await ServerCertificate.open({
+      files: { ...files, caFile: undefined },
+      port: "clients",
+      log,
+      readEveryMs: 60_000,
+    });
+    ends.push(() => certificate.close());
+    writeFileSync(files.keyFile, "");
+    await certificate.read();
+    await certificate.read();
+    expect(texts).toEqual([expect.stringMatching(/the old one stays in use, with the expiry date 2/)]);
+  });
 });
