@@ -53,8 +53,10 @@ export function planIdleRestarts(view: View): Outcome {
   }
   const unmade = orderedSlots(view).filter((slot) => isUnmade(view, slot));
   const template = maybeSetTemplate(view, "processes that serve nothing need the new template");
-  if (steps.length === 0 && (unmade.length === 0 || template.length === 0))
+  if (steps.length === 0 && (unmade.length === 0 || template.length === 0)) {
+    // The plan for lost nodes restarts such a process, and reports it.
     return orderedSlots(view).some(returnsToLostNode) ? { steps: template } : {};
+  }
   const message =
     steps.length > 0
       ? "processes that serve nothing are being restarted with the new template"

@@ -35,7 +35,7 @@ export function createBackupApi(api: ReplicaApi, options: ServiceOptions): Clien
           const { signal } = context;
           try {
             for await (const response of answer(api, request, { call, signal })) {
-              // The caller's right has been checked by now. Otherwise callers without it could keep all backups out.
+              // Count the backup only after the check of the caller's right, so that refused calls can't use up the limit.
               if (response.part.case === "begin") countOpen(signal);
               yield response;
             }
