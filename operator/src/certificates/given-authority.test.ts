@@ -103,13 +103,46 @@ describe("intermediate authorities in ca.crt", () => {
     expect(await isAcceptedByRoot({ ...own, cert: own.cert + team.cert, ca: issuing.cert })).toBe(true);
   });
 
-  it("are left out if they are not above the authority, or end soon", async () => {
+  it("are left out if they are not above the authority, or a renewed copy ends later", async () => {
     const own = opensslAuthority({ name: "own", issuer: issuing });
     const other = opensslAuthority({ name: "other", issuer: root });
-    const ending = opensslAuthority({ name: "issuing", issuer: root, key: issuing.key, days: 6 });
+    const ending = opensslAuthority({ name: "issuing", issuer: root, key: issuing.key, days: 8 });
     const ca = other.cert + ending.cert + issuing.cert + root.cert;
     const authority = await adoptAuthority({ ...own, ca }, undefined, nowMs);
     expect(partsOf(authority).sent).toBe(own.cert + issuing.cert);
+  });
+
+  it.each([
+    ["is no authority", "basicConstraints=CA:false"],
+    ["has the path length 0", "basicConstraints=critical,CA:true,pathlen:0"],
+  ])("don't get the authority refused if one %s", async (_, extension) => {
+    const above = opensslAuthority({ name: "above", issuer: root, extensions: [extension] });
+    const own = opensslAuthority({ name: "own", issuer: above });
+    const authority = await adoptAuthority({ ...own, ca: above.cert + root.cert }, undefined, nowMs);
+    expect(partsOf(authority).sent).toBe(own.cert);
+  });
+
+  it("are left out while they are not valid yet", async () => {
+    const own = opensslAuthority({ name: "own", issuer: issuing });
+    const authority = await adoptAuthority(
+      { ...own, ca: issuing.cert + root.cert },
+      undefined,
+      nowMs - dayMs,
+    );
+    expect(partsOf(authority).sent).toBe(own.cert);
+  });
+
+  it("don't change or shorten the anchor when they are added or expire", async () => {
+    const ending = opensslAuthority({ name: "ending", issuer: root, days: 8 });
+    const own = opensslAuthority({ name: "own", issuer: ending });
+    const given = { ...own, ca: ending.cert + root.cert };
+    const before = await adoptAuthority({ ...own, ca: root.cert }, undefined, nowMs);
+    const { anchor } = partsOf(before);
+    const added = await adoptAuthority(given, before, nowMs);
+    expect(partsOf(added)).toEqual({ anchor, sent: own.cert + ending.cert });
+    expect(await adoptAuthority(given, added, nowMs + 9 * dayMs)).toEqual(before);
+    const fresh = await adoptAuthority(given, undefined, nowMs);
+    expect(new X509Certificate(fresh.cert).validTo).toBe(new X509Certificate(own.cert).validTo);
   });
 });
 

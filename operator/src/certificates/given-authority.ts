@@ -24,15 +24,20 @@ export async function adoptAuthority(
   if (unreadable !== undefined) throw new AuthorityError(unreadable);
   const authorities = normalizedCertificates(given.ca);
   const roots = authorities.filter((cert) => isIssuedBy(cert, cert));
-  const chain = completeChain(normalizedCertificates(given.cert), authorities, nowMs);
+  const chain = normalizedCertificates(given.cert);
   const [authority] = chain;
   if (authority === undefined) throw new AuthorityError("tls.crt is no certificate in PEM format");
   const key = createPrivateKey(given.key).export({ type: "pkcs8", format: "pem" }).toString();
   const endsMs = checkChain(chain, roots, nowMs);
-  const [above, trusted] = [chain.join(""), roots.join("")];
+  const [above, trusted] = [completeChain(chain, authorities, nowMs).join(""), roots.join("")];
   const [anchor = ""] = splitCertificates(present?.cert ?? "");
-  if (present?.key === key && present.cert === anchor + above && present.ca === anchor + trusted)
-    return present;
+  const isSame =
+    present?.key === key &&
+    present.cert.startsWith(anchor + chain.join("")) &&
+    present.ca === anchor + trusted;
+  // The intermediate authorities of `ca.crt` don't affect the anchor, so members and clients need no new one for them.
+  if (isSame && endMsOf(anchor) === endsMs)
+    return present.cert === anchor + above ? present : { ...present, cert: anchor + above };
   // Members whose clocks are late accept it, too.
   const startsMs = Math.min(Date.parse(new X509Certificate(authority).validFrom), nowMs - CLOCKS_DIFFER_MS);
   const made = await createAnchor({ cert: authority, key }, { startsMs, endsMs }).catch((error: Error) => {
@@ -54,7 +59,7 @@ export function partsOf({ cert }: Certified): { readonly anchor: string; readonl
 
 /**
  * Appends the intermediate authorities that only `ca.crt` has. Clients that trust only the root need them from the server.
- * An authority that ends soon is left out, because it would make the whole chain unusable.
+ * One that clients would refuse is left out. That is no error, because clients that trust the anchor don't need it.
  */
 function completeChain(
   chain: readonly string[],
@@ -65,7 +70,12 @@ function completeChain(
   if (last === undefined || isIssuedBy(last, last)) return chain;
   const issuers = authorities.filter((cert) => !chain.includes(cert) && isIssuedBy(last, cert));
   if (issuers.some((cert) => isIssuedBy(cert, cert))) return chain;
-  const issuer = issuers.find((cert) => endMsOf(cert) >= nowMs + LEFT_MIN_MS);
+  const isUsable = (cert: string): boolean => {
+    const { ca, validFrom } = new X509Certificate(cert);
+    const isValid = Date.parse(validFrom) <= nowMs + CLOCKS_DIFFER_MS && nowMs < endMsOf(cert);
+    return ca && isValid && pathLengthOf(cert) >= chain.length;
+  };
+  const [issuer] = issuers.filter(isUsable).toSorted((a, b) => endMsOf(b) - endMsOf(a));
   return issuer === undefined ? chain : completeChain([...chain, issuer], authorities, nowMs);
 }
 

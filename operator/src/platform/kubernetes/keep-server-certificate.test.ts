@@ -1,5 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { createAuthority, issueCertificate } from "@rstore/proto/certificates/issue";
+import { opensslAuthority } from "@rstore/proto/testing/test-authority";
 import { beforeEach, expect, it } from "vitest";
 import { FakeKubeClient } from "../../../testing/fake-kube-client.ts";
 import type { ReplicatedStoreSpec } from "../../api/v1alpha1/types.ts";
@@ -243,4 +244,30 @@ it("an authority is new only once, and the removal of the old one is no news", a
   for (const days of [1, 2, 61, 92]) news.push((await keep({}, days))?.hasNew);
   expect(news).toEqual([true, false, false, false]);
   expect(authority()?.match(/BEGIN/g)).toHaveLength(1);
+});
+
+it("sends an intermediate authority as soon as ca.crt has it or its renewed copy, with the same certificate", async () => {
+  const root = opensslAuthority({ name: "root" });
+  const ending = opensslAuthority({ name: "issuing", issuer: root, days: 8 });
+  const renewed = opensslAuthority({ name: "issuing", issuer: root, key: ending.key });
+  const own = opensslAuthority({ name: "own", issuer: ending });
+  const spec = { tls: { authority: { secretName: "mine" } } };
+  const store = storeFrom({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata, spec });
+  const keepWith = (ca: string) => {
+    client.objects.set("Secret shop/mine", given({ "tls.crt": own.cert, "tls.key": own.key, "ca.crt": ca }));
+    return keepServerCertificate({ client, store, nowMs: Date.now(), assertMayAct: () => {} });
+  };
+  await keepWith(root.cert);
+  const [first, trusted] = [issued(), authority()];
+  for (const { cert } of [ending, renewed]) {
+    await keepWith(cert + root.cert);
+    expect(issued()).toEqual({ cert: first.cert + cert, key: first.key });
+    expect(authority()).toBe(trusted);
+  }
+  const writes: string[] = [];
+  client.before = (call, name) => {
+    if (call === "apply") writes.push(name);
+  };
+  await keepWith(renewed.cert + root.cert);
+  expect(writes).not.toContain("demo-server-tls");
 });
