@@ -59,8 +59,10 @@ it.each(guarded.map((method) => [pathOf(method), method] as const))(
 
 it("callers without a user don't count towards the limit of backups", async () => {
   const { readBackup } = createClient(BackupService, transportOf(store.url, "grpc", undefined));
-  const refusal = async (): Promise<Code> =>
-    ConnectError.from(await Array.fromAsync(readBackup({})).catch((thrown: unknown) => thrown)).code;
+  const refusal = async (): Promise<Code> => {
+    const first = readBackup({})[Symbol.asyncIterator]().next();
+    return ConnectError.from(await first.catch((thrown: unknown) => thrown)).code;
+  };
   const codes = await Promise.all(Array.from({ length: 30 }, refusal));
   expect(new Set(codes)).toEqual(new Set([Code.Unauthenticated]));
 });
