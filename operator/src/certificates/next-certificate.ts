@@ -5,6 +5,7 @@ import {
   isRenewalDue,
   isValidForHosts,
   parsed,
+  splitCertificates,
 } from "./store-certificates.ts";
 
 /** A certificate with the authorities that its owner trusts, all in PEM format. */
@@ -63,6 +64,19 @@ export async function nextServerCertificate(
   if (isDue) return { ...(await issue()), ca: isOwn ? authority : both };
   if (!isValidForHosts(present.cert, hosts)) return { ...(await issue()), ca: both };
   return both === present.ca ? present : { ...present, ca: both };
+}
+
+/**
+ * Updates the intermediate authorities that a server sends, without a new certificate. One may have been missing, or may expire
+ * before the next renewal. A chain to another root waits for that renewal, because clients may not know the root yet.
+ * @param sent the present authority and the intermediate ones above it
+ */
+export function withCurrentChain(server: Certified, sent: string): Certified {
+  const [own = "", ...before] = splitCertificates(server.cert);
+  const current = splitCertificates(sent);
+  if (before.length === 0 || before[0] !== current[0] || server.cert === own + sent) return server;
+  const top = parsed(before.at(-1)!)?.issuer;
+  return current.some((cert) => parsed(cert)?.issuer === top) ? { ...server, cert: own + sent } : server;
 }
 
 /** A certificate that is not valid yet is replaced like one that is due: members may use an earlier one of the same authority. */

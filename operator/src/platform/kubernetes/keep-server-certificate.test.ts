@@ -4,6 +4,7 @@ import { opensslAuthority } from "@rstore/proto/testing/test-authority";
 import { beforeEach, expect, it } from "vitest";
 import { FakeKubeClient } from "../../../testing/fake-kube-client.ts";
 import type { ReplicatedStoreSpec } from "../../api/v1alpha1/types.ts";
+import { splitCertificates } from "../../certificates/store-certificates.ts";
 import { KubeError } from "../../kube/kube-error.ts";
 import type { V1ConfigMap, V1Secret } from "../../kube/objects.ts";
 import { keepServerCertificate } from "./keep-server-certificate.ts";
@@ -246,28 +247,61 @@ it("an authority is new only once, and the removal of the old one is no news", a
   expect(authority()?.match(/BEGIN/g)).toHaveLength(1);
 });
 
-it("sends an intermediate authority as soon as ca.crt has it or its renewed copy, with the same certificate", async () => {
-  const root = opensslAuthority({ name: "root" });
-  const ending = opensslAuthority({ name: "issuing", issuer: root, days: 8 });
-  const renewed = opensslAuthority({ name: "issuing", issuer: root, key: ending.key });
+/** Puts an authority into the user's Secret, and returns the subjects of the certificates that the client port then sends. */
+async function sentWith(authority: { readonly cert: string; readonly key: string }, ca: string) {
+  client.objects.delete("Secret shop/mine");
+  await client.create(given({ "tls.crt": authority.cert, "tls.key": authority.key, "ca.crt": ca }));
+  const store = storeFrom({
+    apiVersion: "rstore.dev/v1alpha1",
+    kind: "ReplicatedStore",
+    metadata,
+    spec: { tls: { authority: { secretName: "mine" } } },
+  });
+  await keepServerCertificate({ client, store, nowMs: Date.now(), assertMayAct: () => {} });
+  return splitCertificates(issued().cert).map((cert) => new X509Certificate(cert).subject.split("\n").at(-1));
+}
+
+it.each(["tls.crt", "ca.crt"])(
+  "sends an intermediate authority as soon as it is added to %s",
+  async (file) => {
+    const root = opensslAuthority({ name: "root" });
+    const team = opensslAuthority({ name: "team", issuer: root });
+    const own = opensslAuthority({ name: "own", issuer: team });
+    expect(await sentWith(own, root.cert)).toEqual(["CN=server", "CN=own"]);
+    const [cert, ca] =
+      file === "tls.crt" ? [own.cert + team.cert, root.cert] : [own.cert, team.cert + root.cert];
+    expect(await sentWith({ ...own, cert }, ca)).toEqual(["CN=server", "CN=own", "CN=team"]);
+    const completed = issued();
+    await sentWith({ ...own, cert }, ca);
+    expect(issued()).toEqual(completed);
+  },
+);
+
+it("keeps the chain that clients know when the authority is replaced or gets another root", async () => {
+  const [root, next] = [opensslAuthority({ name: "root" }), opensslAuthority({ name: "next" })];
+  const own = opensslAuthority({ name: "own", issuer: root });
+  await sentWith(own, root.cert);
+  const first = issued();
+  const team = opensslAuthority({ name: "team", issuer: next });
+  await sentWith(opensslAuthority({ name: "own", issuer: team, key: own.key }), team.cert + next.cert);
+  expect(issued()).toEqual(first);
+  await sentWith(opensslAuthority({ name: "other", issuer: team }), team.cert + next.cert);
+  expect(issued()).toEqual(first);
+});
+
+it("sends the renewed copy of an intermediate authority at once, but not a copy from another root", async () => {
+  const [root, next] = [opensslAuthority({ name: "root" }), opensslAuthority({ name: "next" })];
+  const ending = opensslAuthority({ name: "team", issuer: root, days: 8 });
   const own = opensslAuthority({ name: "own", issuer: ending });
-  const spec = { tls: { authority: { secretName: "mine" } } };
-  const store = storeFrom({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata, spec });
-  const keepWith = (ca: string) => {
-    client.objects.set("Secret shop/mine", given({ "tls.crt": own.cert, "tls.key": own.key, "ca.crt": ca }));
-    return keepServerCertificate({ client, store, nowMs: Date.now(), assertMayAct: () => {} });
-  };
-  await keepWith(root.cert);
+  await sentWith(own, ending.cert + root.cert);
   const [first, trusted] = [issued(), authority()];
-  for (const { cert } of [ending, renewed]) {
-    await keepWith(cert + root.cert);
-    expect(issued()).toEqual({ cert: first.cert + cert, key: first.key });
-    expect(authority()).toBe(trusted);
-  }
-  const writes: string[] = [];
-  client.before = (call, name) => {
-    if (call === "apply") writes.push(name);
-  };
-  await keepWith(renewed.cert + root.cert);
-  expect(writes).not.toContain("demo-server-tls");
+
+  const renewed = opensslAuthority({ name: "team", issuer: root, key: ending.key });
+  await sentWith(own, renewed.cert + root.cert);
+  const updated = { cert: first.cert.replace(ending.cert, renewed.cert), key: first.key };
+  expect(issued()).toEqual(updated);
+  expect(authority()).toBe(trusted);
+
+  await sentWith(own, opensslAuthority({ name: "team", issuer: next, key: ending.key }).cert + next.cert);
+  expect(issued()).toEqual(updated);
 });

@@ -1,8 +1,8 @@
 import { certificatesIn } from "@rstore/proto/program/pem-files";
 import { partsOf } from "../../certificates/given-authority.ts";
 import { serverCertificateRefusal } from "../../certificates/given-certificate.ts";
-import { type Certified, nextServerCertificate } from "../../certificates/next-certificate.ts";
-import { issueServer, splitCertificates } from "../../certificates/store-certificates.ts";
+import { nextServerCertificate, withCurrentChain } from "../../certificates/next-certificate.ts";
+import { issueServer } from "../../certificates/store-certificates.ts";
 import { isKubeError } from "../../kube/kube-error.ts";
 import { type KeepParts, keep, keepAuthority, readGivenSecret } from "./keep-certificates.ts";
 import { memberUrls, names, serverHosts, serviceHost } from "./names.ts";
@@ -37,26 +37,15 @@ async function issuedAuthority(parts: KeepParts, added: readonly string[]): Prom
   const authority = await keepAuthority(parts);
   const hosts = [...new Set([...serverHosts(store), ...added])];
   const { sent } = partsOf(authority);
+  const issue = async () => {
+    const { cert, key } = await issueServer(authority, hosts, nowMs);
+    return { cert: cert + sent, key };
+  };
   const { ca } = await keep(parts, names.serverCertificate(store), async (present) => {
-    const next = await nextServerCertificate(present, {
-      authority: authority.ca,
-      nowMs,
-      hosts,
-      issue: async () => {
-        const { cert, key } = await issueServer(authority, hosts, nowMs);
-        return { cert: cert + sent, key };
-      },
-    });
-    return withChain(next, sent);
+    const next = await nextServerCertificate(present, { authority: authority.ca, nowMs, hosts, issue });
+    return withCurrentChain(next, sent);
   });
   return ca;
-}
-
-/** Updates the authorities above the certificate's issuer, which can expire before the certificate is renewed. */
-function withChain(server: Certified, sent: string): Certified {
-  const [own = "", issuer] = splitCertificates(server.cert);
-  if (issuer === undefined || !sent.startsWith(issuer) || server.cert === own + sent) return server;
-  return { ...server, cert: own + sent };
 }
 
 /** undefined: the operator may not read the Secret. The pods mount it all the same. */
