@@ -42,5 +42,8 @@ export function secretAsPath(path: string, cwd = "."): string | undefined {
 /** Explains why the file of an option could not be read. An empty path would otherwise be reported as `EISDIR`. */
 export function unreadFile(path: string, cause: unknown, cwd = "."): string {
   if (path === "") return "the value is empty: give the path of a file";
-  return secretAsPath(path, cwd) ?? (cause as Error).message;
+  const { code, message } = cause as NodeJS.ErrnoException;
+  // The error of the system hides a carriage return, so it would seem to name a file that exists.
+  const misread = code === "ENOENT" && path.trim() !== "" ? misreadPath(path, cwd) : undefined;
+  return secretAsPath(path, cwd) ?? misread ?? message;
 }

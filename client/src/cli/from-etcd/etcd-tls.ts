@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { SecureClientSessionOptions } from "node:http2";
-import { secretAsPath } from "@rstore/proto/program/misread-path";
+import { unreadFile } from "@rstore/proto/program/misread-path";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { CliError, exitCodes } from "../exit-codes.ts";
 
@@ -37,9 +37,11 @@ function certificate(certFile: string, keyFile: string): SecureClientSessionOpti
 }
 
 function readPem(flag: string, file: string): Buffer {
-  const secret = secretAsPath(file);
-  if (secret !== undefined) throw new CliError(exitCodes.usage, `${flag}: ${secret}`);
-  return blaming(flag, () => decodePem(readFileSync(file)));
+  try {
+    return decodePem(readFileSync(file));
+  } catch (cause) {
+    throw new CliError(exitCodes.usage, `${flag}: ${unreadFile(file, cause)}`, { cause });
+  }
 }
 
 /** Reports a failure as wrong usage of the flags. */
