@@ -69,6 +69,16 @@ describe("a backup file", () => {
     expect(Buffer.concat(await write()).includes("first changes")).toBe(true);
   });
 
+  // AES-GCM gives equal data the same ciphertext only if key and nonce repeat, which discloses the data of both blocks.
+  it("uses no key and nonce twice, within a file or across files", async () => {
+    const same: BackupBlock = { type: "changes", data: Buffer.alloc(32) };
+    const ciphertexts = async (): Promise<string[]> => {
+      const [, first, second] = await write({ ...plain, key }, [same, same]);
+      return [first!, second!].map((block) => block.toString("hex", BLOCK_HEAD_BYTES, BLOCK_HEAD_BYTES + 32));
+    };
+    expect(new Set([...(await ciphertexts()), ...(await ciphertexts())]).size).toBe(4);
+  });
+
   it.each([
     ["without encryption", plain],
     ["with encryption", { ...plain, key }],
