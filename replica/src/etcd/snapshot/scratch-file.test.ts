@@ -1,7 +1,8 @@
 import { mkdir, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { quotaError } from "@rstore/proto/testing/quota-error";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { cutTransfers } from "../../storage/testing/cut-transfers.ts";
 import { ScratchFile } from "./scratch-file.ts";
 
 vi.mock("node:fs/promises", { spy: true });
@@ -15,4 +16,14 @@ it.each([
     reason: "limit-exceeded",
     message: expect.stringContaining("inodes and quota"),
   });
+});
+
+it("returns what was appended if the system transfers only a part in each call", async () => {
+  const real = await vi.importActual<typeof import("node:fs/promises")>("node:fs/promises");
+  vi.mocked(open).mockImplementationOnce(async (...args) => cutTransfers(await real.open(...args)));
+  const file = await ScratchFile.create({ directory: tmpdir(), reserveBytes: 0 });
+  onTestFinished(() => file.close());
+  await file.append(Buffer.from("first"));
+  const position = await file.append(Buffer.from("the second"));
+  expect(String(await file.read(position, 10))).toBe("the second");
 });

@@ -2,6 +2,8 @@ import { spawnSync } from "node:child_process";
 import { constants, fstatSync, fsyncSync, readFileSync } from "node:fs";
 import { open, readdir, statfs } from "node:fs/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import type { LogFile } from "../machine.types.ts";
+import { cutTransfers } from "../testing/cut-transfers.ts";
 import { removeFolder, temporaryFolder } from "../testing/fixtures.ts";
 import { useTestFolder } from "../testing/use-test-folder.ts";
 import { systemFiles } from "./system-files.ts";
@@ -50,6 +52,29 @@ describe("a durable write of a file", () => {
     systemFiles.writeFileDurably(at("mark"), "longer");
     systemFiles.writeFileDurably(at("mark"), "né");
     expect(readFileSync(at("mark"), "utf8")).toBe("né");
+  });
+});
+
+describe("a log file, if the system transfers only a part in each call,", () => {
+  const { at } = useTestFolder();
+
+  async function openCut(): Promise<LogFile> {
+    await systemFiles.writeFile(at("segment"), "0123456789");
+    vi.mocked(open).mockResolvedValueOnce(cutTransfers(await open(at("segment"), "r+")));
+    const file = await systemFiles.openLogFile(at("segment"));
+    onTestFinished(() => file.close());
+    return file;
+  }
+
+  test("has all bytes of a write at their position", async () => {
+    await (await openCut()).write(Buffer.from("abcdefg"), 2);
+    expect(readFileSync(at("segment"), "utf8")).toBe("01abcdefg9");
+  });
+
+  test("is read up to its end", async () => {
+    const into = Buffer.alloc(20);
+    const count = await (await openCut()).read(into, into.length, 2);
+    expect(into.toString("utf8", 0, count)).toBe("23456789");
   });
 });
 
