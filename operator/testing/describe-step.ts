@@ -47,8 +47,10 @@ function whatOf(step: Step): string {
       return `recordBootstrap ${step.bootstrap.clusterId} ${step.bootstrap.memberId}`;
     case "recordClusterId":
       return `recordClusterId ${step.clusterId}`;
-    case "recordRecovery":
-      return `recordRecovery ${step.recovery?.plan ?? "none"}`;
+    case "recordRecovery": {
+      const { plan = "none", raiseRevision } = step.recovery ?? {};
+      return `recordRecovery ${plan}${raiseRevision === undefined ? "" : ` +${raiseRevision}`}`;
+    }
     case "endRecovery":
       return `endRecovery ${step.first.clusterId} ${step.first.memberId}`;
     case "recordScaleOut":

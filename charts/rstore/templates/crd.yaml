@@ -1494,6 +1494,12 @@ spec:
                       type: string
                       pattern: ^[0-9a-f]{16}-\d{1,16}-\d{1,16}$
                       description: "`status.recovery.plan`, as you have read it. Another plan is never carried out."
+                    raiseRevision:
+                      description: "How far the new revision is above the newest one on the disk. Absent: 1000000000. Give 2000000000 if clients have meanwhile used another store that was made from this cluster. Set it together with `plan`: it is read when the recovery starts."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000000000
+                      format: int64
                   required:
                     - plan
                   description: Confirms that a store whose majority is lost for good goes on with the disk that `status.recovery` names.
@@ -1640,6 +1646,10 @@ spec:
                       description: When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end, unless the lost cluster elects a leader.
                       type: string
                       format: date-time
+                    raiseRevision:
+                      description: "`spec.recover.raiseRevision`, as it was at `startedTime`."
+                      type: integer
+                      format: int64
                   required:
                     - plan
                     - slot

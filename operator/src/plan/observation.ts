@@ -21,7 +21,7 @@ export interface PlanSpec {
   /** A new cluster begins with a backup. */
   readonly restores?: boolean;
   /** Absent: the platform can't go on with one disk when the majority is lost. */
-  readonly recover?: { readonly plan?: string };
+  readonly recover?: { readonly plan?: string; readonly raiseRevision?: number | undefined };
 }
 
 export interface PlanInput {

@@ -116,7 +116,7 @@ export function planLostMajority(view: View): Outcome {
   const what = `the disks of ${lostVoters.length} of ${recordedVoters(view).length} voters are lost, and with them the majority`;
   const recovery = proposeFrom(view, remains, view.input.status.clusterId!);
   if (recovery === undefined) return awaitDisks(view, remains, what);
-  const confirmed = view.input.spec.recover?.plan;
+  const { plan: confirmed, raiseRevision } = view.input.spec.recover ?? {};
   if (confirmed !== recovery.plan) {
     const other = confirmed === undefined ? "" : `, and not ${confirmed}`;
     const message = `${what}. The store can go on with the disk in slot ${recovery.slot}: see status.recovery. Nothing happens until spec.recover.plan is ${recovery.plan}${other}`;
@@ -131,10 +131,9 @@ export function planLostMajority(view: View): Outcome {
   }
   const reason = `no lost disk can come back: a new cluster begins with the disk in slot ${recovery.slot}`;
   const startedTime = timestampFromMilliseconds(view.input.now);
-  return {
-    steps: [{ kind: "recordRecovery", recovery: { ...recovery, startedTime }, reason }],
-    findings: [recovering(reason)],
-  };
+  // The recovery goes on even if `spec.recover` is removed, so the status keeps all that it needs.
+  const started = { ...recovery, startedTime, ...(raiseRevision !== undefined && { raiseRevision }) };
+  return { steps: [{ kind: "recordRecovery", recovery: started, reason }], findings: [recovering(reason)] };
 }
 
 function replaceDisk({ index: slot, claim, replica, ...rest }: Slot, reason: string): readonly Step[] {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { cel, resourcesSchema, timestamp } from "./schema-parts.ts";
+import { cel, resourcesSchema, revisionRaise, timestamp } from "./schema-parts.ts";
 
 const name = z
   .string()
@@ -109,11 +109,7 @@ export const restoreSchema = z
       .max(Number.MAX_SAFE_INTEGER)
       .optional()
       .describe("The state at this revision."),
-    raiseRevision: z
-      .number()
-      .int()
-      .min(1)
-      .max(1_000_000_000_000_000)
+    raiseRevision: revisionRaise
       .optional()
       .describe(
         "How far the new revision is above the newest one in the backups. Absent: 1000000000. Give 2000000000 if clients have used an earlier restore of these backups, or a recovery after them.",

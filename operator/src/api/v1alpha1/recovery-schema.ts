@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { timestamp } from "./schema-parts.ts";
+import { revisionRaise, timestamp } from "./schema-parts.ts";
 
 const count = z.number().int();
 const id = z.string().describe("16 hexadecimal digits.");
@@ -11,6 +11,11 @@ export const recoverSchema = z
       .string()
       .regex(/^[0-9a-f]{16}-\d{1,16}-\d{1,16}$/)
       .describe("`status.recovery.plan`, as you have read it. Another plan is never carried out."),
+    raiseRevision: revisionRaise
+      .optional()
+      .describe(
+        "How far the new revision is above the newest one on the disk. Absent: 1000000000. Give 2000000000 if clients have meanwhile used another store that was made from this cluster. Set it together with `plan`: it is read when the recovery starts.",
+      ),
   })
   .describe(
     "Confirms that a store whose majority is lost for good goes on with the disk that `status.recovery` names.",
@@ -40,6 +45,7 @@ export const recoveryStatusSchema = z
       .describe(
         "When the lost members were fenced. Written before the new cluster is founded. From then on the plan is carried out to its end, unless the lost cluster elects a leader.",
       ),
+    raiseRevision: count.optional().describe("`spec.recover.raiseRevision`, as it was at `startedTime`."),
   })
   .describe(
     "What is left of a store whose majority is lost for good, and the plan to go on with it. What was written after the last entry can't be known.",

@@ -110,3 +110,6 @@ export const resourcesSchema = z
   );
 
 export const timestamp = z.string().meta({ format: "date-time" });
+
+/** The values that `--raise-revision` accepts. */
+export const revisionRaise = z.number().int().min(1).max(1_000_000_000_000_000);

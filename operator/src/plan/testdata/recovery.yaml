@@ -115,6 +115,21 @@ conditions:
   Progressing: "True Recovering: no lost disk can come back: a new cluster begins with the disk in slot 0"
   Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
 ---
+title: "the recovery is recorded with the raise of the revision that was confirmed"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90, raiseRevision: 2000000000 } }
+  status: { members: [ { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }, { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" } ] }
+  slots:
+    - { says: leaderless a 60 2@90 }
+    - { says: blank b2 }
+    - { says: silent 5, replica: Unschedulable, claim: unbound }
+steps:
+  - "recordRecovery a-2-90 +2000000000 # no lost disk can come back: a new cluster begins with the disk in slot 0"
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
+  Progressing: "True Recovering: no lost disk can come back: a new cluster begins with the disk in slot 0"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
+---
 title: "a member that came back makes a majority: the plan is forgotten"
 given:
   spec: { replicas: 3, recover: { plan: a-2-90 } }

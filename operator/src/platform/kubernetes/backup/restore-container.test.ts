@@ -46,6 +46,12 @@ it("the pod of the chosen slot recovers its disk before its replica starts", () 
   expect(restoresData(store, status, template)).toBeUndefined();
 });
 
+it("a recovery raises the revision as recorded at its start, although the spec no longer asks for it", () => {
+  const recovery = { ...shown, startedTime: "2026-01-01T00:00:00.000Z", raiseRevision: 2e9 };
+  const recovering = withRestore(store, { ...founded, recovery }, template);
+  expect(recovering.spec?.initContainers?.[0]?.args?.slice(-2)).toEqual(["--raise-revision", "2000000000"]);
+});
+
 it("the container of a restore is switched off once, when the store has its cluster", () => {
   const restoring = { restore: { startedTime: "" } };
   const recovering = { ...founded, recovery: { ...shown, startedTime: "2026-01-01T00:00:00.000Z" } };

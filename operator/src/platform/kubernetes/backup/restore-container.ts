@@ -72,8 +72,9 @@ export function withRestore(
 /** After the loss of the majority, a person has confirmed the plan. */
 function recoveryOf({ recovery }: ReplicatedStoreStatus): Restore | undefined {
   if (recovery?.startedTime === undefined) return undefined;
-  const { slot, plan } = recovery;
-  return { slot, args: ["recover", "--in-place", "--if-needed", "--confirm", plan] };
+  const { slot, plan, raiseRevision } = recovery;
+  const flags = flagsOf({ confirm: plan, "raise-revision": raiseRevision });
+  return { slot, args: ["recover", "--in-place", "--if-needed", ...flags] };
 }
 
 /** A new store begins with a backup. */
@@ -83,16 +84,21 @@ function backupOf({ spec }: Store, status: ReplicatedStoreStatus): Restore | und
   if (restoreFrom === undefined || status.restore === undefined || isFounded) return undefined;
   const { cluster, time, revision, raiseRevision, without } = restoreFrom;
   const { place, env, container, volumes } = placeSettings(restoreFrom);
-  const options = { cluster, time, revision, "raise-revision": raiseRevision, without };
-  const flags = Object.entries(options).flatMap(([name, value]) =>
-    [value ?? []].flat().flatMap((one) => [`--${name}`, String(one)]),
-  );
+  const flags = flagsOf({ cluster, time, revision, "raise-revision": raiseRevision, without });
   return {
     slot: 0,
     args: ["restore", place, "--if-needed", ...flags],
     container: { ...container, env: [...env] },
     volumes,
   };
+}
+
+function flagsOf(
+  options: Record<string, string | number | readonly string[] | undefined>,
+): readonly string[] {
+  return Object.entries(options).flatMap(([name, value]) =>
+    [value ?? []].flat().flatMap((one) => [`--${name}`, String(one)]),
+  );
 }
 
 /** Whether the pod restores the backup that spec and status name now. Undefined if it restores no backup. */
