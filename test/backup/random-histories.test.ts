@@ -47,6 +47,17 @@ function unrevisedOf({ access, leases }: Pick<StateReads, "access" | "leases">) 
   return { rules, leases: leases.list(0n, 1000) };
 }
 
+const tokenKeys = new Set<string>();
+
+/** Otherwise one restored store would accept the tokens of another. */
+function expectOwnTokenKey({ isEnabled, tokenKey }: RandomStore["rules"]): void {
+  if (!isEnabled) return;
+  expect(tokenKey).toHaveLength(32);
+  const key = Buffer.from(tokenKey).toString("hex");
+  expect(tokenKeys).not.toContain(key);
+  tokenKeys.add(key);
+}
+
 /** A backup as the command line reports it, and what the store had besides keys when it was made. */
 interface Made {
   readonly unrevised: ReturnType<typeof unrevisedOf>;
@@ -171,6 +182,7 @@ class BackedUp {
     expect([store.revision, store.compactedRevision]).toEqual([raised, raised]);
     const restored = new RandomStore(this.#random, { clusterId, nowMs: this.store.nowMs, base });
     this.#compareUnrevised(restored, store, goal);
+    expectOwnTokenKey(restored.rules);
     expect(contentsOf(store, raised)).toEqual(this.store.at(goal.revision));
     return restored;
   }
