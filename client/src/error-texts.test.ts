@@ -1,7 +1,7 @@
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { describe, expect, test } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
-import { decideRetry } from "./retry.ts";
+import { decideRetry, errorToKeep } from "./retry.ts";
 import { clientOf, failure, replica } from "./testing/client-harness.ts";
 import { wireError } from "./testing/fake-replica.ts";
 
@@ -71,5 +71,31 @@ describe("a timeout names the timeout of the call, not the time of its last atte
     const client = clientOf([await replica({ kv: { range } })]);
     const { message } = await failure(client.range({ timeoutMs: 1_777 }));
     expect(message).toMatch(/^no (answer|connection).* before the timeout of 1777 ms ended/);
+  });
+});
+
+describe("a late last attempt does not hide that the store lacks the revision of a read", () => {
+  const lacking = "revision 9 did not arrive at this member in time; it has 2";
+  const facts = { revision: 2n };
+  const earlierError = new AttemptError("deadline-exceeded", lacking, { applied: "no", facts });
+  const late = new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
+  const lastRead = { ...lastAttempt, write: false, earlierError };
+
+  test("the error names the revision of the member", () => {
+    expect(finalError({ ...lastRead, error: late })).toMatchObject({
+      message: expect.stringContaining(`no answer; an earlier attempt failed: ${lacking}`),
+      facts,
+    });
+    expect(errorToKeep(earlierError, late)).toBe(earlierError);
+  });
+
+  test("another answer of a replica replaces it", () => {
+    const error = new AttemptError("no-leader", "no leader", { applied: "no" });
+    expect(finalError({ ...lastRead, error }).facts.revision).toBeUndefined();
+    const newer = new AttemptError("deadline-exceeded", "it has 3", {
+      applied: "no",
+      facts: { revision: 3n },
+    });
+    expect(finalError({ ...lastRead, error: newer }).message).not.toContain("it has 2");
   });
 });

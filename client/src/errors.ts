@@ -22,6 +22,7 @@ export interface ErrorFacts {
   readonly limit?: bigint;
   /**
    * compacted: the compacted revision. future-revision: the store's revision. compare-failed: the key's mod revision.
+   * deadline-exceeded: the revision of a member that has not reached `minRevision`.
    */
   readonly revision?: bigint;
   /** The id of the failed request in the logs of the replicas. */

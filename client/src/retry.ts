@@ -158,18 +158,32 @@ function finalError(attempt: Attempt): RstoreError {
   const isCutShort = error.reason === "deadline-exceeded" && earlierError?.reason === "unavailable";
   const hidesCause = isCutShort || errorToKeep(earlierError, error) !== error;
   const before = hidesCause ? earlierFailureText(earlierError) : "";
+  const revision = hiddenRevision(earlierError, error);
   return new RstoreError(reason, `${message}${before}${advice}${tries}`, {
     outcome: unknown ? "unknown" : "not-applied",
-    facts: error.facts,
+    facts: revision === undefined ? error.facts : { ...error.facts, revision },
     cause: hidesCause ? earlierError : error,
   });
 }
 
-/** The error to keep for the next attempt: the last one, unless it only says that its replica is no member. */
+/**
+ * The revision of a member that lacked the `minRevision` of a read, if a later attempt has only timed out. A member reports
+ * its revision just before the attempt's deadline, so on a busy machine that answer often comes too late.
+ */
+function hiddenRevision(earlierError: AttemptError | undefined, error: AttemptError): bigint | undefined {
+  const { subject, revision } = error.facts;
+  const isBareTimeout =
+    error.reason === "deadline-exceeded" && subject === undefined && revision === undefined;
+  return isBareTimeout && earlierError?.reason === "deadline-exceeded"
+    ? earlierError.facts.revision
+    : undefined;
+}
+
+/** The error to keep for the next attempt: the last one, unless the earlier one says more about the cause. */
 export function errorToKeep(earlierError: AttemptError | undefined, error: AttemptError): AttemptError {
-  const saysLess =
-    earlierError !== undefined && ofOutsider.has(error.reason) && !ofOutsider.has(earlierError.reason);
-  return saysLess ? earlierError : error;
+  if (earlierError === undefined) return error;
+  const isOfOutsider = ofOutsider.has(error.reason) && !ofOutsider.has(earlierError.reason);
+  return isOfOutsider || hiddenRevision(earlierError, error) !== undefined ? earlierError : error;
 }
 
 /** Text to append to an error message, with the failure of an earlier attempt; empty if there was none. */
