@@ -1,5 +1,6 @@
 import * as net from "node:net";
 import * as tls from "node:tls";
+import { checkHost } from "@rstore/proto/http2/check-host";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import { connectionFailure } from "@rstore/proto/words/connection-failure";
@@ -16,6 +17,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const socket = isPlain
     ? net.connect(place)
     : connectTls({
+        ...(net.isIPv6(host) && { checkServerIdentity: checkHost }),
         // Node.js accepts any Uint8Array, but its types allow only Buffers.
         ...(options as tls.ConnectionOptions),
         ...place,

@@ -1,4 +1,5 @@
 import { type ConnectionOptions, connect } from "node:tls";
+import { checkHost } from "./check-host.ts";
 import { serverNameOf } from "./server-name.ts";
 import { sharedLookup } from "./shared-lookup.ts";
 
@@ -16,6 +17,7 @@ export function probeTls(url: string, options: ConnectionOptions, timeoutMs: num
   return new Promise((resolve) => {
     const socket = connect({
       servername: serverNameOf(host),
+      checkServerIdentity: checkHost,
       ...options,
       host,
       port: Number(port || 443),

@@ -1,5 +1,6 @@
 import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, Http2SessionManager } from "@connectrpc/connect-node";
+import { checkHost } from "@rstore/proto/http2/check-host";
 import { probeTls } from "@rstore/proto/http2/probe-tls";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import { MaintenanceService, type StatusResponse } from "@rstore/proto/rstore/v1/maintenance";
@@ -63,7 +64,7 @@ export class StatusClient {
       this.#tls !== undefined &&
       (this.#tls.isRequired || (await probeTls(peerUrl, identity, timeoutMs)) === "secure");
     const baseUrl = isSecure ? peerUrl.replace(/^http:/, "https:") : peerUrl;
-    const options = { ...identity, lookup: sharedLookup };
+    const options = { ...identity, lookup: sharedLookup, checkServerIdentity: checkHost };
     const session = new Http2SessionManager(baseUrl, { idleConnectionTimeoutMs: IDLE_MS }, options);
     const transport = createConnectTransport({
       baseUrl,

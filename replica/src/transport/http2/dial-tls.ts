@@ -1,4 +1,5 @@
-import { checkServerIdentity, connect, createSecureContext, type SecureContext } from "node:tls";
+import { connect, createSecureContext, type SecureContext } from "node:tls";
+import { checkHost } from "@rstore/proto/http2/check-host";
 import { serverNameOf } from "@rstore/proto/http2/server-name";
 import { sharedLookup } from "@rstore/proto/http2/shared-lookup";
 import type { ServerCertificate } from "../../tls/server-certificate.ts";
@@ -21,7 +22,7 @@ export function dialTls(certificate: ServerCertificate): DialSocket {
       rejectUnauthorized: true,
       ALPNProtocols: ["h2"],
       checkServerIdentity: (_host, presented) => {
-        const problems = hosts.map((host) => checkServerIdentity(host, presented));
+        const problems = hosts.map((host) => checkHost(host, presented));
         return problems.includes(undefined) ? undefined : (problems[0] ?? new Error("the peer has no host"));
       },
     });
