@@ -218,6 +218,17 @@ describe("the rendered chart", () => {
     expect(output.split("NOTES:")[1]).toContain("give each its own watchNamespaces");
   });
 
+  it("says that the operator does nothing until its rights are bound, if the chart binds none", async () => {
+    const flags = ["--dry-run=client", "--kubeconfig=/dev/null"];
+    const notes = async (value: string) =>
+      (await helm("install", "rstore", chartFolder, ...flags, `--set=rbac.create=${value}`)).split(
+        "NOTES:",
+      )[1];
+    expect(await notes("false")).toContain("does nothing until you bind its rights");
+    expect(await notes("null")).toContain("does nothing until you bind its rights");
+    expect(await notes("true")).not.toContain("bind its rights");
+  });
+
   it("leaves user and group of its pods to the platform if a value says so (OpenShift)", async () => {
     const contextsWith = async (values: object) => {
       const objects = await render("one", values);
