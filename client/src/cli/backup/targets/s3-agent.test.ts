@@ -229,6 +229,15 @@ it("says how to write a percent sign in the password of a proxy", async () => {
   );
 });
 
+it.each(["/", "?", "#"])("says how to write %s in the password of a proxy", async (sign) => {
+  const { list, tunnels, address } = await startBehindProxy();
+  const advice = 'HTTPS_PROXY: write "/", "?" and "#" in the user or the password as %2F, %3F and %23';
+  await expect(list({ HTTPS_PROXY: `http://ada:pa${sign}ss@${address}` })).rejects.toThrow(advice);
+  // If the password begins with digits, the URL is valid: it has the user as its host, and the digits as its port.
+  await expect(list({ HTTPS_PROXY: `${address}${sign}ss@${address}` })).rejects.toThrow(advice);
+  expect(tunnels).toEqual([]);
+});
+
 it.each(["127.0.0.1", "*"])("ignores a SOCKS proxy with NO_PROXY=%s", async (NO_PROXY) => {
   const { list, port, address } = await startBehindProxy();
   const AWS_ENDPOINT_URL_S3 = `https://127.0.0.1:${port}`;
