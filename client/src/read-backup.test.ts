@@ -30,8 +30,8 @@ function partsFrom(endpoints: readonly FakeReplica[]): Promise<unknown[]> {
   return partsOf(clientOf(endpoints));
 }
 
-async function partsOf({ calls }: Client): Promise<unknown[]> {
-  const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
+async function partsOf({ calls }: Pick<Client, "calls">, timeoutMs = 10_000): Promise<unknown[]> {
+  const options = { timeoutMs, patienceMs: 10_000, signal: new AbortController().signal };
   const parts: unknown[] = [];
   for await (const part of readBackup(calls, {}, options)) {
     parts.push(part.case === "end" ? part.value.changes : part.case);
@@ -166,4 +166,32 @@ test.each([
   ends.push(() => vi.restoreAllMocks());
   const options = { timeoutMs: 10_000, patienceMs: 10_000, signal: new AbortController().signal };
   expect((await failure(readBackup(calls, {}, options).next())).message).toContain(message);
+});
+
+/** A member whose disk hangs refuses only when the timeout is over. These tests have a timeout of 0 instead. */
+function stalledMember(): Promise<FakeReplica> {
+  const readBackup = (): never => {
+    throw wireError(Reason.NOT_READY, Outcome.NOT_APPLIED);
+  };
+  return replica({ readBackup });
+}
+
+test("a backup asks the other members although a stalled one has used up the timeout", async () => {
+  const stalled = [await stalledMember(), await stalledMember()];
+  expect(await partsOf(clientOf([...stalled, ...(await members(1n))]), 0)).toEqual(["begin", 1n]);
+});
+
+test("after the timeout, a backup asks each remaining member only once", async () => {
+  const { calls } = clientOf([await stalledMember(), await stalledMember()]);
+  const failed = vi.spyOn(calls.endpoints, "failed");
+  await expect(partsOf({ calls }, 0)).rejects.toThrow("NOT_READY");
+  expect(failed.mock.calls.map(([{ url }]) => url).sort()).toEqual([...calls.endpoints.urls].sort());
+});
+
+test("a backup comes from another member if the only given one is stalled", async () => {
+  const stalled = await stalledMember();
+  const all = [...(await members(1n)), stalled];
+  const listMembers = () => ({ members: all.map(({ url }, i) => ({ id: BigInt(i + 1), clientUrl: url })) });
+  stalled.hooks.cluster = { listMembers };
+  expect(await partsOf(clientOf([stalled], { discover: true }), 0)).toEqual(["begin", 1n]);
 });

@@ -19,7 +19,7 @@ const FIRST_BREAK_PAUSE_MS = 10;
 export type BackupPart = ReadBackupResponse["part"];
 
 interface ReadBackupOptions {
-  /** How long the first answer may take. */
+  /** How long the first answer may take. Each endpoint is asked at least once, even if that takes longer. */
   readonly timeoutMs: number;
   /** How long no replica may answer after that. */
   readonly patienceMs: number;
@@ -54,7 +54,7 @@ export async function* readBackup(
   const damagedUrls = new Set<string>();
   /** The endpoints that have failed since the last part. */
   const failedUrls = new Set<string>();
-  /** Set after a refusal that may not hold for other replicas. Each of them is asked then, also the leader. */
+  /** Set after a refusal that may not hold for other replicas, or the timeout. Each replica is asked then, also the leader. */
   let isAskingAll = false;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
@@ -112,7 +112,12 @@ export async function* readBackup(
       endpoints.failed(endpoint, performance.now());
       const weight = weightOf(error, endpoint);
       if (failure === undefined || weight >= failure.weight) failure = { error, weight };
-      if (performance.now() + afterMs > untilMs) throw finalError(failure.error);
+      if (performance.now() + afterMs > untilMs) {
+        // One member may have used up the time, such as one that waits for its stalled disk.
+        if (error.reason !== "unavailable") await calls.discoverIfAlone(ending);
+        if (unasked(endpoints, failedUrls) === undefined) throw finalError(failure.error);
+        isAskingAll = true;
+      }
       await pause(afterMs, ending);
     } finally {
       left.abort();
