@@ -294,7 +294,7 @@ export class Member {
     const failsOver = canFailOver(options.requests);
     // With its answer to a read index, the leader also sends this member the commit index.
     if (!this.isLeader) this.reads.add(deadlineMs, () => {}, failsOver).catch(() => {});
-    const isFutile = (): boolean => failsOver && this.#isCutOff;
+    const isFutile = (): boolean => failsOver && (this.#isCutOff || this.isDiskStalled);
     if (await this.#wait(this.#waiters.revision, minRevision, deadlineMs, isFutile)) return now();
     throw new ReplicaError(
       "deadline-exceeded",
