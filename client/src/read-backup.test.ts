@@ -195,3 +195,13 @@ test("a backup comes from another member if the only given one is stalled", asyn
   stalled.hooks.cluster = { listMembers };
   expect(await partsOf(clientOf([stalled], { discover: true }), 0)).toEqual(["begin", 1n]);
 });
+
+test("a replica that is no member is not asked for the members after the timeout, which would double it", async () => {
+  const refuse = (): never => {
+    throw wireError(Reason.NOT_INITIALIZED, Outcome.NOT_APPLIED);
+  };
+  const listMembers = vi.fn(refuse);
+  const blank = await replica({ readBackup: refuse, cluster: { listMembers } });
+  await expect(partsOf(clientOf([blank], { discover: true }), 0)).rejects.toThrow("NOT_INITIALIZED");
+  expect(listMembers).not.toHaveBeenCalled();
+});

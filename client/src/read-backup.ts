@@ -11,7 +11,7 @@ import type { Calls } from "./calls.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";
 import { streamMessages } from "./message-stream.ts";
 import { canceled, pause } from "./pause.ts";
-import { finalError } from "./resume.ts";
+import { finalError, lagging } from "./resume.ts";
 import { backoffMs, passes } from "./retry.ts";
 
 const FIRST_BREAK_PAUSE_MS = 10;
@@ -54,7 +54,7 @@ export async function* readBackup(
   const damagedUrls = new Set<string>();
   /** The endpoints that have failed since the last part. */
   const failedUrls = new Set<string>();
-  /** Set after a refusal that may not hold for other replicas, or the timeout. Each replica is asked then, also the leader. */
+  /** Whether each replica is asked, also the leader: after the timeout, or a refusal that may not hold for the others. */
   let isAskingAll = false;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
@@ -114,7 +114,7 @@ export async function* readBackup(
       if (failure === undefined || weight >= failure.weight) failure = { error, weight };
       if (performance.now() + afterMs > untilMs) {
         // One member may have used up the time, such as one that waits for its stalled disk.
-        if (error.reason !== "unavailable") await calls.discoverIfAlone(ending);
+        if (lagging.has(error.reason)) await calls.discoverIfAlone(ending);
         if (unasked(endpoints, failedUrls) === undefined) throw finalError(failure.error);
         isAskingAll = true;
       }

@@ -13,7 +13,7 @@ const placeLimits: ReadonlySet<string | undefined> = new Set(["streams_max", "wa
 /** A member that already lacks a leader refuses a stream within this time. */
 const refusalMaxMs = 1_000;
 /** Refusals of a member that is cut off or catching up. It can still name the other members. */
-const lagging: ReadonlySet<Reason> = new Set<Reason>(["no-leader", "deadline-exceeded", "not-ready"]);
+export const lagging: ReadonlySet<Reason> = new Set<Reason>(["no-leader", "deadline-exceeded", "not-ready"]);
 
 /** One request of a stream. */
 export interface StreamAttempt {
