@@ -50,8 +50,9 @@ function unrevisedOf({ access, leases }: Pick<StateReads, "access" | "leases">) 
 const tokenKeys = new Set<string>();
 
 /** Otherwise one restored store would accept the tokens of another. */
-function expectOwnTokenKey({ isEnabled, tokenKey }: RandomStore["rules"]): void {
-  if (!isEnabled) return;
+function expectOwnTokenKey(rules: RandomStore["rules"]): void {
+  if (rules?.isEnabled !== true) return;
+  const { tokenKey } = rules;
   expect(tokenKey).toHaveLength(32);
   const key = Buffer.from(tokenKey).toString("hex");
   expect(tokenKeys).not.toContain(key);
