@@ -74,14 +74,14 @@ describe("a timeout names the timeout of the call, not the time of its last atte
   });
 });
 
-describe("a late last attempt does not hide that the store lacks the revision of a read", () => {
+describe("the error of a read whose minRevision was not reached in an earlier attempt", () => {
   const lacking = "revision 9 did not arrive at this member in time; it has 2";
   const facts = { revision: 2n };
   const earlierError = new AttemptError("deadline-exceeded", lacking, { applied: "no", facts });
   const late = new AttemptError("deadline-exceeded", "no answer", { applied: "maybe" });
   const lastRead = { ...lastAttempt, write: false, earlierError };
 
-  test("the error names the revision of the member", () => {
+  test("names the revision that the member had then, if the last attempt got no answer", () => {
     expect(finalError({ ...lastRead, error: late })).toMatchObject({
       message: expect.stringContaining(`no answer; an earlier attempt failed: ${lacking}`),
       facts,
@@ -89,7 +89,7 @@ describe("a late last attempt does not hide that the store lacks the revision of
     expect(errorToKeep(earlierError, late)).toBe(earlierError);
   });
 
-  test("another answer of a replica replaces it", () => {
+  test("omits the earlier revision if a replica answered the last attempt", () => {
     const error = new AttemptError("no-leader", "no leader", { applied: "no" });
     expect(finalError({ ...lastRead, error }).facts.revision).toBeUndefined();
     const newer = new AttemptError("deadline-exceeded", "it has 3", {

@@ -13,7 +13,7 @@ const hasIPv6 = Object.values(networkInterfaces()).some((all) =>
   all?.some(({ address }) => address === "::1"),
 );
 
-/** Node.js 22.23 takes an IPv6 address for an empty host name. */
+/** Imitates a bug of Node.js 22.23, which compares a certificate with an empty name instead of the IPv6 address. */
 function breakNode(): void {
   const check = tls.checkServerIdentity;
   const spy = vi
@@ -23,7 +23,7 @@ function breakNode(): void {
 }
 
 describe.skipIf(announced(!hasIPv6 && "this machine lacks the IPv6 address ::1"))(
-  "in a Node.js that matches no IPv6 address with a certificate",
+  "if Node.js refuses every certificate for an IPv6 address",
   () => {
     test.each([
       { hosts: ["a.example", "::1"], isTrusted: true, expected: "accepted" },

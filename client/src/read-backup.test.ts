@@ -168,7 +168,7 @@ test.each([
   expect((await failure(readBackup(calls, {}, options).next())).message).toContain(message);
 });
 
-/** A member whose disk hangs refuses only when the timeout is over. These tests have a timeout of 0 instead. */
+/** A real member with a stalled disk refuses a backup after the timeout. This one refuses at once, so use a timeout of 0. */
 function stalledMember(): Promise<FakeReplica> {
   const readBackup = (): never => {
     throw wireError(Reason.NOT_READY, Outcome.NOT_APPLIED);
@@ -176,12 +176,12 @@ function stalledMember(): Promise<FakeReplica> {
   return replica({ readBackup });
 }
 
-test("a backup asks the other members although a stalled one has used up the timeout", async () => {
+test("a backup is read from a healthy member, even if the timeout passed while a stalled one was asked", async () => {
   const stalled = [await stalledMember(), await stalledMember()];
   expect(await partsOf(clientOf([...stalled, ...(await members(1n))]), 0)).toEqual(["begin", 1n]);
 });
 
-test("after the timeout, a backup asks each remaining member only once", async () => {
+test("if the timeout has passed and all members refuse, a backup fails after one attempt at each", async () => {
   const { calls } = clientOf([await stalledMember(), await stalledMember()]);
   const failed = vi.spyOn(calls.endpoints, "failed");
   await expect(partsOf({ calls }, 0)).rejects.toThrow("NOT_READY");
@@ -196,7 +196,7 @@ test("a backup comes from another member if the only given one is stalled", asyn
   expect(await partsOf(clientOf([stalled], { discover: true }), 0)).toEqual(["begin", 1n]);
 });
 
-test("a replica that is no member is not asked for the members after the timeout, which would double it", async () => {
+test("a backup that times out at a blank replica does not also wait for its list of members", async () => {
   const refuse = (): never => {
     throw wireError(Reason.NOT_INITIALIZED, Outcome.NOT_APPLIED);
   };

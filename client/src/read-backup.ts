@@ -54,7 +54,7 @@ export async function* readBackup(
   const damagedUrls = new Set<string>();
   /** The endpoints that have failed since the last part. */
   const failedUrls = new Set<string>();
-  /** Whether each replica is asked, also the leader: after the timeout, or a refusal that may not hold for the others. */
+  /** Whether to ask every replica, including the leader. Set after the timeout, or when another replica may not refuse. */
   let isAskingAll = false;
   for (let attempts = 1; ; attempts++) {
     if (ending.aborted) throw canceled(ending);
@@ -113,7 +113,7 @@ export async function* readBackup(
       const weight = weightOf(error, endpoint);
       if (failure === undefined || weight >= failure.weight) failure = { error, weight };
       if (performance.now() + afterMs > untilMs) {
-        // One member may have used up the time, such as one that waits for its stalled disk.
+        // A member with a stalled disk can take the whole timeout to refuse. So ask the other members before giving up.
         if (lagging.has(error.reason)) await calls.discoverIfAlone(ending);
         if (unasked(endpoints, failedUrls) === undefined) throw finalError(failure.error);
         isAskingAll = true;

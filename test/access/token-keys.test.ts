@@ -7,7 +7,7 @@ import { openSecuredStore, type SecuredStore, transportOf } from "./secured-stor
 
 type Enable = (store: SecuredStore) => Promise<unknown>;
 
-/** Every such store has the same users since the same revisions, so only the key tells their tokens apart. */
+/** Opens a store and logs in as root. The tokens of two such stores differ only in their times and their signing keys. */
 async function storeWithRoot(enable: Enable): Promise<{ url: string; token: string }> {
   const store = await openSecuredStore();
   onTestFinished(() => store.close());

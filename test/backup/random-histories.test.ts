@@ -49,7 +49,7 @@ function unrevisedOf({ access, leases }: Pick<StateReads, "access" | "leases">) 
 
 const tokenKeys = new Set<string>();
 
-/** Otherwise one restored store would accept the tokens of another. */
+/** Expects a new signing key after each restore. Two stores with the same key would accept each other's tokens. */
 function expectOwnTokenKey(rules: RandomStore["rules"]): void {
   if (rules?.isEnabled !== true) return;
   const { tokenKey } = rules;

@@ -3,8 +3,8 @@ import { isIPv6 } from "node:net";
 import tls from "node:tls";
 
 /**
- * Checks that a certificate names a host, as the option `checkServerIdentity` of TLS. Node.js 22.23, 24.17 and 26.4
- * match no IPv6 address (nodejs/node#64144), so OpenSSL checks such an address again.
+ * Returns an error unless the certificate is for the host. Pass it as the TLS option `checkServerIdentity`.
+ * Node.js 22.23, 24.17 and 26.4 refuse every IPv6 address (nodejs/node#64144), so OpenSSL checks a refused one again.
  */
 export function checkHost(host: string, presented: tls.PeerCertificate): Error | undefined {
   const problem = tls.checkServerIdentity(host, presented);

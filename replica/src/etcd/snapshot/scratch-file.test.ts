@@ -18,7 +18,7 @@ it.each([
   });
 });
 
-it("returns what was appended if the system transfers only a part in each call", async () => {
+it("loses no bytes if each read and write of the operating system handles only a few", async () => {
   const real = await vi.importActual<typeof import("node:fs/promises")>("node:fs/promises");
   vi.mocked(open).mockImplementationOnce(async (...args) => cutTransfers(await real.open(...args)));
   const file = await ScratchFile.create({ directory: tmpdir(), reserveBytes: 0 });

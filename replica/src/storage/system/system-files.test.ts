@@ -55,7 +55,7 @@ describe("a durable write of a file", () => {
   });
 });
 
-describe("a log file, if the system transfers only a part in each call,", () => {
+describe("a log file, if each read and write of the operating system handles only a few bytes,", () => {
   const { at } = useTestFolder();
 
   async function openCut(): Promise<LogFile> {

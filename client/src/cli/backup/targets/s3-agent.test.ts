@@ -233,7 +233,7 @@ it.each(["/", "?", "#"])("says how to write %s in the password of a proxy", asyn
   const { list, tunnels, address } = await startBehindProxy();
   const advice = 'HTTPS_PROXY: write "/", "?" and "#" in the user or the password as %2F, %3F and %23';
   await expect(list({ HTTPS_PROXY: `http://ada:pa${sign}ss@${address}` })).rejects.toThrow(advice);
-  // If the password begins with digits, the URL is valid: it has the user as its host, and the digits as its port.
+  // "ada:123/ss@proxy" is a valid URL with the host "ada" and the port 123. Here that host is the test's proxy.
   await expect(list({ HTTPS_PROXY: `${address}${sign}ss@${address}` })).rejects.toThrow(advice);
   expect(tunnels).toEqual([]);
 });

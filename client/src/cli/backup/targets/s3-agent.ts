@@ -38,12 +38,12 @@ function proxyFrom(read: ReadVariable, endpoint: string | undefined): AgentOptio
   const hosts = (read("no_proxy") ?? read("NO_PROXY"))?.split(/[\s,]+/).filter(Boolean) ?? [];
   const text = read(name)!;
   const url = text.includes("://") ? text : `http://${text}`;
-  // These signs end the host of a URL, so the user and the start of the password would be taken for host and port.
-  const hasSignInLogin = /^https?:\/\/.*[/?#].*@/is.test(url);
-  if (hasSignInLogin || !/^https?:/i.test(url) || !URL.canParse(url)) {
+  // "/", "?" and "#" end the host of a URL. So "ada:123/ss@proxy" would connect to the host "ada" at port 123.
+  const isLoginUnescaped = /^https?:\/\/.*[/?#].*@/is.test(url);
+  if (isLoginUnescaped || !/^https?:/i.test(url) || !URL.canParse(url)) {
     // An unsupported proxy, such as a SOCKS proxy for curl, is no error if NO_PROXY excludes the S3 server.
     if (hosts.some((host) => coversEndpoint(host, endpoint))) return undefined;
-    const problem = hasSignInLogin
+    const problem = isLoginUnescaped
       ? 'write "/", "?" and "#" in the user or the password as %2F, %3F and %23'
       : `"${maskedAddress(text)}" is not the URL of an HTTP proxy, such as http://proxy.example:3128`;
     throw new CliError(exitCodes.usage, `${name}: ${problem}`);
