@@ -115,8 +115,7 @@ func mayRetry(err error) bool {
 }
 
 func codeOf(err error) codes.Code {
-	var answered rpctypes.EtcdError
-	if errors.As(err, &answered) {
+	if answered, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return answered.Code()
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
