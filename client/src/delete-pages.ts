@@ -28,7 +28,7 @@ export async function* deletePages(
   let { first, end } = rangeOf(options);
   const cluster = new SameCluster("delete");
   const write = { ...call, previous, [inCluster]: cluster };
-  for (let pageKeys = pageFirstKeys; ; ) {
+  for (let pageKeys = pageFirstKeys; ;) {
     const page = { key: first, rangeEnd: end, limit: pageKeys, keysOnly: !previous };
     const { keyValues, more, header } = await client.range({ ...call, ...page });
     cluster.expect(header.clusterId);

@@ -384,14 +384,7 @@ export interface MemberList {
 }
 
 export type Role =
-  | "uninitialized"
-  | "follower"
-  | "pre-candidate"
-  | "candidate"
-  | "leader"
-  | "learner"
-  | "removed"
-  | "unknown";
+  "uninitialized" | "follower" | "pre-candidate" | "candidate" | "leader" | "learner" | "removed" | "unknown";
 
 export interface ReplicaStatus {
   readonly header: AnswerHeader;

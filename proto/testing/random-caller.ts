@@ -108,7 +108,7 @@ export class RandomCaller {
   flush(): void {
     const bytes = this.caller.frames.take();
     this.sent.push(bytes);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = 1 + this.#random.below(this.#random.chance(0.5) ? 20 : 20_000);
       this.caller.socket.write(bytes.subarray(at, at + size));
       at += size;
@@ -181,7 +181,7 @@ export class RandomCaller {
   #sendPart(request: RandomRequest, mostBytes: number): void {
     if (request.isSent || request.isReset) return;
     const { frames } = this.caller;
-    for (let leftBytes = mostBytes; ; ) {
+    for (let leftBytes = mostBytes; ;) {
       const room = Math.min(this.#sendWindowBytes, request.sendWindowBytes);
       const restBytes = request.body.length - request.sentBytes;
       const size = Math.min(leftBytes, restBytes, frameMaxBytes - 256, Math.max(room, 0));

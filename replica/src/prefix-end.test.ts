@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { prefixEnd } from "./prefix-end.ts";
 
@@ -12,9 +12,9 @@ describe("prefixEnd", () => {
     expect(prefixEnd(bytes())).toEqual(bytes());
   });
 
-  test("includes exactly the keys with the prefix", () => {
+  test("includes exactly the keys with the prefix", async () => {
     const short = fc.uint8Array({ maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(short, short, (prefix, key) => {
         const end = prefixEnd(prefix);
         const within = Buffer.compare(key, prefix) >= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);

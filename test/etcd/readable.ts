@@ -2,12 +2,7 @@ import { createHash } from "node:crypto";
 import type { DescField, DescMessage, Message } from "@bufbuild/protobuf";
 
 export type Readable =
-  | string
-  | number
-  | boolean
-  | null
-  | readonly Readable[]
-  | { readonly [name: string]: Readable };
+  string | number | boolean | null | readonly Readable[] | { readonly [name: string]: Readable };
 
 /** Replaces the value of a field; undefined omits the field. */
 export type FieldRule = (value: unknown) => unknown;

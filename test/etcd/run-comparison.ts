@@ -47,7 +47,7 @@ export async function runComparison(options: ComparisonOptions): Promise<Compari
   const { calls, about, onProgress, onFinding, differencesMax = 20 } = options;
   const findings = new Map<string, Finding>();
   let agreed = 0;
-  for (let round = 0; agreed < calls && findings.size < differencesMax; ) {
+  for (let round = 0; agreed < calls && findings.size < differencesMax;) {
     const pair = await Pair.boot(options);
     try {
       do {

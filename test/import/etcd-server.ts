@@ -45,7 +45,7 @@ export class EtcdApi {
   /** Every key with its value and lease, as text. */
   async contents(): Promise<string[]> {
     const lines: string[] = [];
-    for (let { key } = all; ; ) {
+    for (let { key } = all; ;) {
       const { kvs, more } = await this.kv.range({ ...all, key, limit: pageKeys });
       for (const kv of kvs) {
         const [name, value] = [kv.key, kv.value].map((bytes) => Buffer.from(bytes).toString("latin1"));

@@ -23,7 +23,7 @@ export class Descendants {
   findRunning(): readonly number[] {
     const all = startedProcesses();
     for (const [pid, time] of this.#times) if (all.get(pid)?.time !== time) this.#times.delete(pid);
-    for (let before = -1; before < this.#times.size; ) {
+    for (let before = -1; before < this.#times.size;) {
       before = this.#times.size;
       for (const [pid, { parent, time }] of all) if (this.#times.has(parent)) this.#times.set(pid, time);
     }

@@ -52,7 +52,7 @@ function sameText(a: string, b: string): boolean {
 function escapedText(bytes: Buffer): string {
   const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
   let text = "";
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = [1, 2, 3, 4].find((length) => isCharacter(decoder, bytes.subarray(at, at + length)));
     text +=
       length === undefined

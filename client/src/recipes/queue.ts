@@ -187,7 +187,7 @@ export class Queue {
 
   /** Claims the first free job, or returns the revision at which there was none. */
   async #claimIfFree(lease: Lease, signal: AbortSignal): Promise<ClaimedJob | { readonly revision: bigint }> {
-    for (let count = 1; ; ) {
+    for (let count = 1; ;) {
       const { ids, revision } = await readAgainIfCompacted(() => this.#firstFree(count, signal), signal);
       if (ids.length === 0) return { revision };
       try {

@@ -9,7 +9,7 @@ import {
   type Settings,
 } from "node:http2";
 import { type AddressInfo, connect, createServer as createSocketServer, type Server } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { ClientConnection } from "./client-connection.ts";
 import type { AnswerEnd } from "./client-stream.ts";
@@ -106,7 +106,7 @@ describe("a client of node:http2's server", () => {
       headerTableSize: fc.constantFrom(0, 100, 4_096, 65_536),
     });
     const bodies = fc.array(fc.constantFrom(0, 1, 500, 16_384, 70_000), { minLength: 1, maxLength: 12 });
-    const isWhole = fc.asyncProperty(settings, bodies, async (offered, sizes) => {
+    const isWhole = fc.property(settings, bodies, async (offered, sizes) => {
       // With a window of one byte, each byte needs a frame.
       const most = offered.initialWindowSize === 1 ? 500 : Number.POSITIVE_INFINITY;
       const { port } = await serve(echo, offered);

@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, connect, type SessionOptions } from "node:http2";
 import { type AddressInfo, createServer, type Server } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { encodeHeaders } from "./header-encoder.ts";
 import { ServerConnection } from "./server-connection.ts";
@@ -129,7 +129,7 @@ const fieldLists = fc.array(
 
 test.each([0, 100, 4096])("reads what node:http2 encodes with a table of %i bytes", async (tableBytes) => {
   await fc.assert(
-    fc.asyncProperty(fieldLists, async (lists) => {
+    fc.property(fieldLists, async (lists) => {
       const heard: object[] = [];
       const { session, errors } = await open(
         (stream, fields) => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { KeyRange } from "../mvcc/types.ts";
 import { KeySet } from "./key-set.ts";
@@ -30,8 +30,8 @@ const toBytes = ({ start, end }: Range): KeyRange => ({
   end: end === undefined ? undefined : bytes(end),
 });
 
-test("a set never includes a range with a key that none of its ranges has", () => {
-  fc.assert(
+test("a set never includes a range with a key that none of its ranges has", async () => {
+  await fc.assert(
     fc.property(fc.array(range, { maxLength: 5 }), range, (permitted, asked) => {
       const missing = keys.filter((key) => has(asked, key) && !permitted.some((own) => has(own, key)));
       if (missing.length > 0) expect(new KeySet(permitted.map(toBytes)).includes(toBytes(asked))).toBe(false);
@@ -40,8 +40,8 @@ test("a set never includes a range with a key that none of its ranges has", () =
   );
 });
 
-test("a set includes each of its ranges and each of their keys", () => {
-  fc.assert(
+test("a set includes each of its ranges and each of their keys", async () => {
+  await fc.assert(
     fc.property(fc.array(range, { minLength: 1, maxLength: 5 }), (permitted) => {
       const set = new KeySet(permitted.map(toBytes));
       for (const own of permitted) {

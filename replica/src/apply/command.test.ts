@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AssertionError } from "../assert.ts";
 import { DELETE_MAX_KEYS, KEY_MAX_BYTES } from "../mvcc/limits.ts";
@@ -159,8 +159,8 @@ const put: WriteOperation = {
 };
 
 describe("a batch", () => {
-  test("decodes to what was encoded and has the predicted size", () => {
-    fc.assert(
+  test("decodes to what was encoded and has the predicted size", async () => {
+    await fc.assert(
       fc.property(batch, (original) => {
         const data = encodeCommandBatch(original);
         const { operations, ...rest } = decodeCommandBatch(data);

@@ -51,7 +51,7 @@ export class LongDelete {
 
   /** The remaining keys of a lease. The store may change during the iteration. */
   *#keysOf(lease: bigint): Generator<Uint8Array> {
-    for (let after = this.#after; ; ) {
+    for (let after = this.#after; ;) {
       const keys = this.#store.leaseKeys.remaining(lease, LEASE_KEYS_AT_ONCE, after);
       yield* keys;
       if (keys.length < LEASE_KEYS_AT_ONCE) return;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { AssertionError } from "../assert.ts";
 import { UnknownFormatError } from "../mvcc/records.ts";
@@ -17,9 +17,9 @@ const member = fc.record({
   joinedIndex: fc.bigInt(0n, 2n ** 64n - 1n),
 });
 
-test("returns the members, ascending by id, and the cluster version", () => {
+test("returns the members, ascending by id, and the cluster version", async () => {
   const versions = fc.integer({ min: 1, max: 1000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(member, { selector: ({ id }) => id }), versions, (members, version) => {
       const expected = [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
       const context = encodeMemberRecords(members, version);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { TxnStepResult, WriteRefusal, WriteResult } from "./operation.ts";
 import { decodeResult, encodeResult, resultMaxBytes } from "./result-codec.ts";
@@ -77,8 +77,8 @@ const result: fc.Arbitrary<WriteResult> = fc.oneof(
   fc.record({ type: type("refused"), refusal }),
 );
 
-test("a result decodes to what was encoded and has the predicted size", () => {
-  fc.assert(
+test("a result decodes to what was encoded and has the predicted size", async () => {
+  await fc.assert(
     fc.property(result, (original) => {
       const data = encodeResult(original);
       expect(decodeResult(data)).toEqual(original);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesFromText, textFromBytes } from "../mvcc/bytes.ts";
 import { Store } from "../mvcc/store.ts";
@@ -188,8 +188,8 @@ function readRange(range: RangeOperation, rows: readonly KeyValue[]): TxnStepRes
   return { type: "range", keyValues, count, more: shown.length < sorted.length };
 }
 
-test("transactions behave like a naive model, step by step", () => {
-  fc.assert(
+test("transactions behave like a naive model, step by step", async () => {
+  await fc.assert(
     fc.property(fc.array(txn, { minLength: 1, maxLength: 12 }), (txns) => {
       const model = new Model();
       const store = new Store(new MemoryBackend());

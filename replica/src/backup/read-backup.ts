@@ -103,7 +103,7 @@ function copyAccess(access: AccessReads): Uint8Array | undefined {
  */
 function* times(reads: StateReads, after: bigint, through: bigint): Generator<BackupPart> {
   const first = after > 0n ? after - 1n : 0n;
-  for (let last = -1n; last < through; ) {
+  for (let last = -1n; last < through;) {
     const found = reads
       .revisionTimes(last < 0n ? first : last, SECTION_MAX_RECORDS)
       .filter(({ revision }) => revision > last && revision <= through);
@@ -124,7 +124,7 @@ function* fingerprints(cursor: HistoryCursor, after: bigint): Generator<BackupPa
 }
 
 function* leases({ leases: held }: StateReads): Generator<BackupPart> {
-  for (let last = 0n; ; ) {
+  for (let last = 0n; ;) {
     const ids = held.list(last, SECTION_MAX_RECORDS);
     if (ids.length === 0) return;
     last = ids.at(-1)!;
@@ -139,7 +139,7 @@ function* leases({ leases: held }: StateReads): Generator<BackupPart> {
 async function* changes(cursor: HistoryCursor, pace: Pace, signal: AbortSignal): AsyncGenerator<BackupPart> {
   const packer = new ChangePacker(2 * PART_BYTES);
   let sentMs = performance.now();
-  for (let isMore = true; isMore; ) {
+  for (let isMore = true; isMore;) {
     // An abort closes the cursor.
     signal.throwIfAborted();
     const countBefore = packer.count;

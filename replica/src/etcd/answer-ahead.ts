@@ -26,7 +26,7 @@ export async function* answerAhead<Request, Answer>(
       const answered = first?.then((value) => ({ value }));
       const event = await Promise.race([arrival, answered, aborted].filter((one) => one !== undefined));
       if ("value" in event) {
-        begun.shift();
+        void begun.shift();
         yield event.value;
       } else if (event.request.done === true) next = undefined;
       else {

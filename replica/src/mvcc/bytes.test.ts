@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AssertionError } from "../assert.ts";
 import {
@@ -14,8 +14,8 @@ import {
 const anyBytes = fc.uint8Array({ maxLength: 40 });
 
 describe("text", () => {
-  test("represents bytes and has their order", () => {
-    fc.assert(
+  test("represents bytes and has their order", async () => {
+    await fc.assert(
       fc.property(anyBytes, anyBytes, (a, b) => {
         expect(bytesFromText(textFromBytes(a))).toEqual(a);
         const [x, y] = [textFromBytes(a), textFromBytes(b)];
@@ -25,8 +25,8 @@ describe("text", () => {
   });
 });
 
-test("there is no key between a key and keyAfter", () => {
-  fc.assert(
+test("there is no key between a key and keyAfter", async () => {
+  await fc.assert(
     fc.property(anyBytes, anyBytes, (key, other) => {
       const after = keyAfter(key);
       expect(compareBytes(key, after)).toBe(-1);
@@ -36,9 +36,9 @@ test("there is no key between a key and keyAfter", () => {
 });
 
 describe("ByteWriter and ByteReader", () => {
-  test("reads return the values that were written", () => {
+  test("reads return the values that were written", async () => {
     const numbers = fc.array(fc.maxSafeNat(), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(numbers, anyBytes, fc.bigInt(0n, 2n ** 64n - 1n), (values, bytes, big) => {
         const writer = new ByteWriter(64);
         writer.begin(values.length * 16 + bytes.length + 8);

@@ -9,8 +9,7 @@ const tables = ["cur", "idx", "rev"] as const;
 const NEWEST = { maxRecords: 200, maxBytes: 1024 * 1024 };
 
 export type CrossCheckStep =
-  | { readonly kind: "continues" | "passed" }
-  | { readonly kind: "damaged"; readonly what: string };
+  { readonly kind: "continues" | "passed" } | { readonly kind: "damaged"; readonly what: string };
 
 interface StoreCounters {
   /** The store's revision, or the next one while a change is unfinished. */

@@ -29,7 +29,7 @@ export class DetachedKeys {
   first(lease: bigint, limit: number, after: Uint8Array): Uint8Array[] {
     const subs = this.#subs.get(lease) ?? [];
     let low = 0;
-    for (let high = subs.length; low < high; ) {
+    for (let high = subs.length; low < high;) {
       const middle = (low + high) >>> 1;
       if (compareBytes(this.#keyAt(subs[middle]!), after) > 0) high = middle;
       else low = middle + 1;

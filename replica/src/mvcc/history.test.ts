@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { CHAIN_BASE, chainAfter, DELETED, KeyState, skipLevels, stateAt } from "./history.ts";
 
@@ -20,8 +20,8 @@ const lives = fc
   .array(fc.boolean(), { minLength: 1, maxLength: 600, size: "max" })
   .map((flags) => flags.map((live, i) => live || i === 0 || flags[i - 1] === false));
 
-test("finds the event at every revision, like a linear search", () => {
-  fc.assert(
+test("finds the event at every revision, like a linear search", async () => {
+  await fc.assert(
     fc.property(lives, fc.nat(), (flags, pick) => {
       const states = chain(flags);
       const byMain = new Map(states.map((state) => [state.main, state]));
@@ -37,8 +37,8 @@ test("finds the event at every revision, like a linear search", () => {
   );
 });
 
-test("a search reads no event that a compaction at its revision removes", () => {
-  fc.assert(
+test("a search reads no event that a compaction at its revision removes", async () => {
+  await fc.assert(
     fc.property(lives, fc.nat(), fc.nat(), (flags, pick, later) => {
       const states = chain(flags);
       const compacted = 10 + (pick % (states.length * 3));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { AssertionError } from "../assert.ts";
 import type { KvWrite } from "../storage/kv-backend.types.ts";
@@ -140,8 +140,8 @@ class Pair {
 }
 
 describe("reads", () => {
-  test("combine active generation, flushing generation and backend like one sorted map, in both directions", () => {
-    fc.assert(
+  test("combine active generation, flushing generation and backend like one sorted map, in both directions", async () => {
+    await fc.assert(
       fc.property(steps, (actions) => {
         const pair = new Pair();
         for (const action of actions) pair.run(action);
@@ -188,8 +188,8 @@ describe("reads", () => {
 });
 
 describe("batches", () => {
-  test("contain the last write of each record, sorted by table and key", () => {
-    fc.assert(
+  test("contain the last write of each record, sorted by table and key", async () => {
+    await fc.assert(
       fc.property(steps, (actions) => {
         const pair = new Pair();
         for (const action of actions) pair.run(action);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { ByteWriter, compareBytes, textFromBytes } from "./bytes.ts";
 import { KeyState, skipLevels } from "./history.ts";
@@ -42,8 +42,8 @@ const states = fc
   });
 
 describe("keys of rev", () => {
-  test("decode to the revision and have its order", () => {
-    fc.assert(
+  test("decode to the revision and have its order", async () => {
+    await fc.assert(
       fc.property(revisions, revisions, (a, b) => {
         const [x, y] = [encodeRevKey(a.main, a.sub), encodeRevKey(b.main, b.sub)];
         expect(decodeRevKey(x)).toEqual(a);
@@ -61,8 +61,8 @@ test("the longest key of a record fits into LMDB", () => {
 describe("events and states", () => {
   const bytes = fc.uint8Array({ maxLength: 300 });
 
-  test("decode to the values that were written", () => {
-    fc.assert(
+  test("decode to the values that were written", async () => {
+    await fc.assert(
       fc.property(states, bytes, bytes, (state, key, value) => {
         const writer = new ByteWriter();
         const contentOffset = writeEvent(writer, state, key, value);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesFromText, textFromBytes } from "./bytes.ts";
 import { Store } from "./store.ts";
@@ -304,8 +304,8 @@ const stoppedWithinKeptRevision: (typeof event extends fc.Arbitrary<infer Event>
   ];
 })();
 
-test("a store with random flushes, compaction steps and restarts behaves like a naive model (B8, B14, D7)", () => {
-  fc.assert(
+test("a store with random flushes, compaction steps and restarts behaves like a naive model (B8, B14, D7)", async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 150, size: "max" }), (events) => {
       const model = new Model();
       const backend = new MemoryBackend();

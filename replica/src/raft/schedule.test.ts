@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { runSchedule } from "./schedule.ts";
 import { describeCluster } from "./schedule-convergence.ts";
@@ -113,24 +113,28 @@ function schedules(weights: Weights, most: number, fewestVoters = 3): fc.Arbitra
 
 /** Fails with the shortest failing schedule and a command that repeats it. */
 function search(name: string, arbitrary: fc.Arbitrary<Schedule>, defaultRuns: number): void {
-  it(name, { timeout: (seconds + 120) * 1_000 }, () => {
-    const details = fc.check(
+  const failWithCommand: fc.Plugin<[Schedule]> = () => ({
+    onAllRunsComplete(details) {
+      if (!details.failed) return;
+      const reproduction =
+        `RSTORE_SCHEDULE_SEED=${details.seed} RSTORE_SCHEDULE_PATH=${details.counterexamplePath} ` +
+        `npx vitest run --root replica src/raft/schedule.test.ts -t "${name}"`;
+      const error = details.errorInstance instanceof Error ? details.errorInstance.message : "interrupted";
+      expect.fail(
+        `${error}\nrun ${details.numRuns}: ${reproduction}\n${JSON.stringify(details.counterexample?.[0])}`,
+      );
+    },
+  });
+  it(name, { timeout: (seconds + 120) * 1_000 }, async () => {
+    await fc.assert(
       fc.property(arbitrary, (schedule) => void runSchedule(schedule)),
       {
         seed,
         ...(path === undefined ? {} : { path }),
         endOnFailure: path !== undefined || !shrink,
         numRuns: seconds > 0 ? Number.MAX_SAFE_INTEGER : runs || defaultRuns,
-        ...(seconds > 0 ? { interruptAfterTimeLimit: seconds * 1_000, markInterruptAsFailure: false } : {}),
+        plugins: [failWithCommand, ...(seconds > 0 ? [fc.interruptAfterTimeLimit(seconds * 1_000)] : [])],
       },
-    );
-    if (!details.failed) return;
-    const reproduction =
-      `RSTORE_SCHEDULE_SEED=${details.seed} RSTORE_SCHEDULE_PATH=${details.counterexamplePath} ` +
-      `npx vitest run --root replica src/raft/schedule.test.ts -t "${name}"`;
-    const error = details.errorInstance instanceof Error ? details.errorInstance.message : "interrupted";
-    expect.fail(
-      `${error}\nrun ${details.numRuns}: ${reproduction}\n${JSON.stringify(details.counterexample?.[0])}`,
     );
   });
 }
@@ -184,14 +188,14 @@ describe("randomised schedules keep election safety, log matching, leader comple
 });
 
 describe("the harness", () => {
-  it("ends the same schedule the same way", () => {
-    const [schedule] = fc.sample(schedules(everything, 100), { seed: 7, numRuns: 1 });
+  it("ends the same schedule the same way", async () => {
+    const [schedule] = await fc.sample(schedules(everything, 100), { seed: 7, numRuns: 1 });
     expect(describeCluster(runSchedule(schedule!))).toBe(describeCluster(runSchedule(schedule!)));
   });
 
-  it("reaches every state that it is meant to test", () => {
+  it("reaches every state that it is meant to test", async () => {
     const total: Record<string, number> = {};
-    for (const schedule of fc.sample(schedules(everything, 100), { seed: 7, numRuns: 40 })) {
+    for (const schedule of await fc.sample(schedules(everything, 100), { seed: 7, numRuns: 40 })) {
       const { model, reads } = runSchedule(schedule);
       for (const [what, times] of Object.entries({ ...model.reached, ...reads.counts })) {
         total[what] = (total[what] ?? 0) + times;

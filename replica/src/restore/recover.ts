@@ -23,7 +23,7 @@ export async function recover(
       const { operations, store } = survivor.applier;
       const machine = { store, history: { hold: () => () => {} } };
       const reader = new HistoryReader({ machine, isFull: () => false, limits }, 0n);
-      for (let isMore = true; isMore; ) {
+      for (let isMore = true; isMore;) {
         const changes: EventRecord[] = [];
         isMore = reader.step((main, sub, record) => changes.push(decodeEvent(main, sub, record)));
         for (const { state, key, value } of changes) {
@@ -32,7 +32,7 @@ export async function recover(
         }
       }
       let leases = 0;
-      for (let ids = operations.leases.list(0n, LEASES_AT_ONCE); ids.length > 0; ) {
+      for (let ids = operations.leases.list(0n, LEASES_AT_ONCE); ids.length > 0;) {
         for (const id of ids) {
           const { ttlMs } = operations.leases.get(id)!;
           await directory.addLease({ id, ttlMs, remainingMs: ttlMs });

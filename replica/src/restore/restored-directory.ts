@@ -105,7 +105,7 @@ export class RestoredDirectory {
    */
   async finish(revision: bigint, ownedLike = this.#directory.path): Promise<void> {
     const { store, operations } = this.#applier;
-    for (let lease = store.leaseKeys.leaseAfter(0n); lease !== undefined; ) {
+    for (let lease = store.leaseKeys.leaseAfter(0n); lease !== undefined;) {
       operations.leases.adopt(lease, ENDED_LEASE_TTL_MS);
       await this.#maybeFlush();
       lease = store.leaseKeys.leaseAfter(lease);

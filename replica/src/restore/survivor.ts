@@ -87,7 +87,7 @@ export class Survivor {
     const { log } = this.#directory;
     // The time of the last write may be in an entry that was applied before.
     const first = log.firstIndex();
-    for (let next = first; next <= log.lastIndex(); ) {
+    for (let next = first; next <= log.lastIndex();) {
       const entries = log.entries(next, log.lastIndex() + 1n, READ_MAX_BYTES);
       for (const entry of entries) {
         if (!this.applier.canContinueWith(entry)) return;

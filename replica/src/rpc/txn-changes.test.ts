@@ -1,5 +1,5 @@
 import { CountedTexts } from "@rstore/proto/testing/counted-texts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import type { TxnOperation, TxnStep } from "../apply/operation.ts";
 import { changedTwice } from "./txn-changes.ts";
@@ -67,7 +67,7 @@ function changes(step: TxnStep, key: Uint8Array): boolean {
   return Buffer.compare(start, key) <= 0 && (end.length === 0 || Buffer.compare(key, end) < 0);
 }
 
-test("a key is reported exactly if some run of a nested transaction changes it twice", () => {
+test("a key is reported exactly if some run of a nested transaction changes it twice", async () => {
   const key = fc.constantFrom(..."abcdefgh");
   const range = fc
     .tuple(key, fc.oneof(key, key, fc.constant("")))
@@ -86,5 +86,5 @@ test("a key is reported exactly if some run of a nested transaction changes it t
     if (twice.length === 0) expect(changedTwice(whole)).toBeUndefined();
     else expect(twice).toContain(changedTwice(whole));
   });
-  fc.assert(property, { numRuns: 2000 });
+  await fc.assert(property, { numRuns: 2000 });
 });

@@ -47,7 +47,7 @@ class Harness {
   }
 
   run(forMs: number, write: () => bigint = () => 0n): void {
-    for (const endMs = this.nowMs + forMs; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + forMs; this.nowMs < endMs;) {
       this.nowMs += STEP_MS;
       this.revision += write();
       this.history.push({ atMs: this.nowMs, revision: this.revision });

@@ -29,7 +29,7 @@ function createExpiry() {
   });
   /** Runs in steps of a heartbeat, like the loop. */
   const run = (ms: number): void => {
-    for (const endMs = state.nowMs + ms; state.nowMs < endMs; ) {
+    for (const endMs = state.nowMs + ms; state.nowMs < endMs;) {
       state.nowMs += 100;
       expiry.tick(state.nowMs);
     }

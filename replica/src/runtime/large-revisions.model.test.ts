@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { limits } from "./limits.ts";
 import { anyPut } from "./lone-member-harness.ts";
@@ -147,7 +147,7 @@ class World {
 
 test("streams that wait for the memory for large revisions get all of them as soon as the other callers read", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 100, size: "max" }), fc.boolean(), async (steps, stops) => {
+    fc.property(fc.array(step, { maxLength: 100, size: "max" }), fc.boolean(), async (steps, stops) => {
       const world = new World();
       const { harness, readers } = world;
       for (const step of steps) await world.run(step);

@@ -40,7 +40,7 @@ class Harness {
   }
 
   async run(ms: number): Promise<readonly string[]> {
-    for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs; ) {
+    for (const untilMs = this.#nowMs + ms; this.#nowMs < untilMs;) {
       this.#nowMs += 1000;
       await this.#renewal.tick(this.#nowMs);
       if (this.events.at(-1)?.startsWith("given up")) break;

@@ -72,7 +72,7 @@ export class RecordIndex {
     const select = this.#statement(
       `SELECT * FROM ${table} WHERE key >= ? AND key < ? ORDER BY key ${reverse ? "DESC" : "ASC"} LIMIT ${ROWS_AT_ONCE}`,
     );
-    for (let [from, to] = [start.length === 0 ? LOWEST : start, end]; ; ) {
+    for (let [from, to] = [start.length === 0 ? LOWEST : start, end]; ;) {
       const rows = select.all(from, to) as unknown as Rows[T][];
       yield* rows;
       if (rows.length < ROWS_AT_ONCE) return;

@@ -182,7 +182,7 @@ describe("store/", () => {
     const before = contents(await intact());
     const variants = spread(200, size).map((flipAt, i) => ({ flipAt, mask: 1 << (i % 8) }));
     const tally = { same: 0, refused: 0, setAside: 0, crashed: 0 };
-    for (let from = 0; from < variants.length; ) {
+    for (let from = 0; from < variants.length;) {
       const found = await outcomes(file, variants.slice(from));
       for (const [i, line] of found.entries()) {
         if (!line) tally.crashed++;
@@ -272,7 +272,7 @@ describe("store/", () => {
     const directory = await openTest(folder, { fatal });
     overwrite(join(folder, "store", "data.mdb"), Buffer.from("value 23"), Buffer.from("value 24"));
     const scrub = () => {
-      for (let passed = false; !passed; )
+      for (let passed = false; !passed;)
         ({ passed } = directory.store.scrubStep({ maxRecords: 10, maxBytes: 1e6 }));
     };
     expect(scrub).toThrow("a record of cur does not match its checksum");

@@ -124,7 +124,7 @@ describe("a full disk", () => {
       const directory = await open(path, fatal, { segmentLog });
       await directory.stampCluster(clusterId);
       let last = 0;
-      for (let failed = false; !failed; ) {
+      for (let failed = false; !failed;) {
         const entries = entriesOf(last + 1, last + 10, 1, 20_000);
         await directory.log.append({ hardState: hardState(1, 7n, last), entries }).then(
           () => {

@@ -43,9 +43,7 @@ export const emptyBounds: LogBounds = {
 const raftFormatVersion = 1;
 
 export type Decoded<T> =
-  | { readonly value: T }
-  | { readonly fault: "checksum" }
-  | { readonly fault: "format" };
+  { readonly value: T } | { readonly fault: "checksum" } | { readonly fault: "format" };
 
 /** Format, little-endian: crc32 of the rest, format version, two zero bytes, u64 fields, further bytes. */
 function encodeFields(fields: readonly bigint[], rest: Uint8Array = new Uint8Array()): Buffer {

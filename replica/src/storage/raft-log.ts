@@ -170,7 +170,7 @@ export class RaftLog implements DurableLog {
     const first = this.indexLeaving({ entries: 1_000_000, bytes: maxBytes }) + 1n;
     this.#cache.clear(first);
     const end = this.#bounds.lastIndex + 1n;
-    for (let index = first; index < end; ) {
+    for (let index = first; index < end;) {
       const run = this.#medium.read(index, end, maxBytes);
       for (const entry of run) this.#cache.push(entry);
       index += BigInt(run.length);

@@ -212,7 +212,7 @@ export class LocalSnapshots implements SnapshotSource {
     const hash = from === 0 ? createHash("sha256") : undefined;
     const file = await this.#files.open(path, "r");
     try {
-      for (let offset = from; offset < description.sizeBytes; ) {
+      for (let offset = from; offset < description.sizeBytes;) {
         const buffer = Buffer.allocUnsafe(bytes);
         const bytesRead = await file.read(buffer, buffer.byteLength, offset);
         if (bytesRead === 0) throw new StorageError("badSnapshot", `the file ends at byte ${offset}`);
@@ -264,7 +264,7 @@ export async function hashFile(
   const file = await files.open(path, "r");
   try {
     const buffer = Buffer.allocUnsafe(chunkBytes);
-    for (let at = 0; at < bytes; ) {
+    for (let at = 0; at < bytes;) {
       const bytesRead = await file.read(buffer, Math.min(buffer.byteLength, bytes - at), at);
       if (bytesRead === 0) break;
       reading();

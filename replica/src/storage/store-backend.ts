@@ -89,7 +89,7 @@ export class StoreBackend implements DurableStore {
     };
     const records = read(() => this.#environment.table(table).range(range));
     try {
-      for (let last: Buffer | undefined; ; ) {
+      for (let last: Buffer | undefined; ;) {
         const next = read(() => records.next());
         if (next.done) return;
         const [key, record] = next.value;

@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { MessageBatchSchema } from "@rstore/proto/rstore/peer/v1/message";
 import { StreamRequestSchema } from "@rstore/proto/rstore/peer/v1/peer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Entry, Message, SnapshotMetadata } from "../raft/types.ts";
 import { ENVELOPE_BYTES, EnvelopeReader } from "./envelope.ts";
@@ -139,8 +139,8 @@ function decode(envelope: Buffer): Frame {
 }
 
 describe("frames", () => {
-  test.each(Object.entries(messageOf))("%s is decoded as it was encoded", (_type, arbitrary) => {
-    fc.assert(
+  test.each(Object.entries(messageOf))("%s is decoded as it was encoded", async (_type, arbitrary) => {
+    await fc.assert(
       fc.property(arbitrary as fc.Arbitrary<Message>, (message) => {
         const frame = { messages: [message], snapshotOffers: [], snapshotRequests: [] };
         expect(decode(joined(encodeFrame(frame).pieces))).toEqual(frame);
@@ -149,8 +149,8 @@ describe("frames", () => {
     );
   });
 
-  test("messages and offers are decoded in order, and the reported size is that of the encoded bytes", () => {
-    fc.assert(
+  test("messages and offers are decoded in order, and the reported size is that of the encoded bytes", async () => {
+    await fc.assert(
       fc.property(anyFrame, (frame) => {
         const { pieces, sizeBytes } = encodeFrame(frame);
         const envelope = joined(pieces);
@@ -161,8 +161,8 @@ describe("frames", () => {
     );
   });
 
-  test("the hand-written encoding matches that of protobuf-es", () => {
-    fc.assert(
+  test("the hand-written encoding matches that of protobuf-es", async () => {
+    await fc.assert(
       fc.property(anyFrame, (frame) => {
         const written = joined(encodeFrame(frame).pieces).subarray(ENVELOPE_BYTES);
         const rewritten = toBinary(StreamRequestSchema, fromBinary(StreamRequestSchema, written));
@@ -217,8 +217,8 @@ describe("invalid frames are refused with a PeerError", () => {
 
   const address = { from: FROM, to: TO, term: 1n };
 
-  test("any changed bit of content (C2)", () => {
-    fc.assert(
+  test("any changed bit of content (C2)", async () => {
+    await fc.assert(
       fc.property(anyFrame, fc.nat(), fc.integer({ min: 0, max: 7 }), (frame, at, bit) => {
         const envelope = joined(encodeFrame(frame).pieces);
         const position = ENVELOPE_BYTES + (at % (envelope.length - ENVELOPE_BYTES));
@@ -234,8 +234,8 @@ describe("invalid frames are refused with a PeerError", () => {
     );
   });
 
-  test("random bytes", () => {
-    fc.assert(
+  test("random bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         codeOf(() => decodeFrame(parseStreamRequest(bytes)));
         codeOf(() => new EnvelopeReader(1_000).push(Buffer.from(bytes)));
@@ -307,9 +307,9 @@ describe("invalid frames are refused with a PeerError", () => {
 });
 
 describe("envelopes", () => {
-  test("are complete however the bytes are split", () => {
+  test("are complete however the bytes are split", async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }), (messages, cuts) => {
         const bytes = Buffer.concat(
           messages.map((message) => Buffer.concat([Buffer.from([0, 0, 0, 0, message.length]), message])),

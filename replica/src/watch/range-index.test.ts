@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type KeySpan, RangeIndex, spanOfRange } from "./range-index.ts";
 
@@ -10,9 +10,9 @@ const span = fc.oneof(
   fc.tuple(key, key).map(([start, end]) => ({ start, end })),
 );
 
-test("the index finds the same spans as a list, after any additions and removals", () => {
+test("the index finds the same spans as a list, after any additions and removals", async () => {
   const change = fc.record({ add: fc.boolean(), span, item: fc.nat(3) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 200, size: "max" }), fc.array(key), (changes, keys) => {
       const index = new RangeIndex<number>();
       const list = new Map<string, { readonly span: KeySpan; readonly item: number }>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesFromText, textFromBytes } from "../mvcc/bytes.ts";
 import { Store } from "../mvcc/store.ts";
@@ -435,8 +435,8 @@ class World {
   }
 }
 
-test("watches are ordered, unique, complete, complete per revision, resumable and bookmarkable, however slow their callers are (D1 to D5)", () => {
-  fc.assert(
+test("watches are ordered, unique, complete, complete per revision, resumable and bookmarkable, however slow their callers are (D1 to D5)", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: "max" }), (steps) => {
       const world = new World();
       for (const step of steps) {

@@ -34,8 +34,7 @@ export interface EntryRecord {
 export type EntryConflict = "other-content" | "other-prefix";
 
 export type SeenEntry =
-  | { readonly record: EntryRecord; readonly isNew: boolean }
-  | { readonly conflict: EntryConflict };
+  { readonly record: EntryRecord; readonly isNew: boolean } | { readonly conflict: EntryConflict };
 
 /** All entries that were in any log, by index and term. */
 export class EntryLedger {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Random } from "../world/random.ts";
 import { DiskHarness, inWorld, TestLife } from "./disk-harness.ts";
@@ -118,8 +118,8 @@ async function perform(files: SimFileSystem, model: NamesModel, step: Step, rand
 
 test(
   "after a crash, each file and each name is in its flushed state or in a later one (B6, B9)",
-  inWorld(() => {
-    fc.assert(
+  inWorld(async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(), fc.nat(400), (script, seed, callsLeft) => {
         const harness = new DiskHarness(seed);
         const life = new TestLife();

@@ -1,6 +1,6 @@
 import { layoutOf } from "@rstore/replica/internal/storage/layout";
 import type { TableEngine } from "@rstore/replica/internal/storage/machine.types";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DiskHarness, inWorld, TestLife } from "./disk-harness.ts";
 import { encodeTableFile } from "./table-file.ts";
@@ -44,9 +44,9 @@ const batches = fc.array(
 
 test(
   "ranges, gets and counts match those of a sorted list after any puts and removals",
-  inWorld(() => {
+  inWorld(async () => {
     const bound = fc.option(fc.oneof(keys, fc.constant("")), { nil: undefined });
-    fc.assert(
+    await fc.assert(
       fc.property(
         batches,
         bound,

@@ -111,7 +111,7 @@ export function drawOperatorFaults(
     lastMs: () => Math.round(Math.min(20 + random.exponential(lastMeanMs), shape.durationMs / 2)),
   };
   const faults: PlannedFault[] = [];
-  for (let atMs = 0; ; ) {
+  for (let atMs = 0; ;) {
     atMs += Math.ceil(random.exponential(random.chance(0.2) ? 30 : gapMeanMs));
     if (atMs >= shape.durationMs) return faults;
     faults.push({ atMs, fault: operatorFaultDrawers[pickWeighted(random, weights)](draw) });

@@ -1,5 +1,5 @@
 import type { PeerHello } from "@rstore/replica/internal/transport/types";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { SimCluster } from "../cluster/types.ts";
 import type { DiskImage, DurableLogState } from "../disk/types.ts";
@@ -85,13 +85,13 @@ function createFake(members: number) {
 
 const slotOf = (cluster: SimCluster, index: number) => cluster.slots[index]!;
 
-test("however many losses are requested, at most a minority of each half in force is lost (B1)", () => {
+test("however many losses are requested, at most a minority of each half in force is lost (B1)", async () => {
   const halves = fc.record({
     members: fc.integer({ min: 1, max: 7 }),
     joinedBy: fc.integer({ min: 0, max: 3 }),
     attempts: fc.array(fc.integer({ min: 0, max: 6 }), { maxLength: 20 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(halves, ({ members, joinedBy, attempts }) => {
       const { state, cluster, losses } = createFake(members);
       const outgoing = state.map(({ log }) => log!.memberId).slice(0, Math.max(1, members - joinedBy));

@@ -87,7 +87,7 @@ async function hasSecondHead(file: FileHandle, size: number): Promise<boolean> {
 
 /** The offset of the last line feed before `end`, or -1. */
 async function lastIndexOf(file: FileHandle, end: number): Promise<number> {
-  for (let to = end; to > 0; ) {
+  for (let to = end; to > 0;) {
     const from = Math.max(0, to - chunkBytes);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(to - from), 0, to - from, from);
     const at = buffer.subarray(0, bytesRead).lastIndexOf(lineFeed);
@@ -99,7 +99,7 @@ async function lastIndexOf(file: FileHandle, end: number): Promise<number> {
 
 async function lineAt(file: FileHandle, from: number): Promise<string> {
   const chunks: Buffer[] = [];
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(chunkBytes), 0, chunkBytes, at);
     const chunk = buffer.subarray(0, bytesRead);
     const end = chunk.indexOf(lineFeed);

@@ -230,7 +230,7 @@ export class Mirror {
    */
   async reorder(queues: QueueOrder, shown: (keys: number, total: number) => void): Promise<void> {
     const keys = [...queues.misplaced()];
-    for (let at = 0, count = 1; at < keys.length; ) {
+    for (let at = 0, count = 1; at < keys.length;) {
       shown(at, keys.length);
       const ordered = await this.#createAgain(keys.slice(at, at + count));
       at += ordered;

@@ -83,7 +83,7 @@ export class LeaseCalls {
 
   async *list(): AsyncGenerator<readonly bigint[]> {
     const cluster = new SameCluster("read");
-    for (let after = 0n; ; ) {
+    for (let after = 0n; ;) {
       const { leases, more, header } = await this.#calls.call(LeaseService.method.listLeases, { after });
       cluster.expect(header?.clusterId ?? 0n);
       yield leases;

@@ -28,7 +28,7 @@ export async function keepLeaseAlive(context: CommandContext, id: bigint, once: 
       let ttlMs = await renew(leases, id, ending.signal);
       await context.print({ lease: idText(id), ttlMs }, () => `renewed for ${secondsText(ttlMs)}`);
       let waitMs = Number(ttlMs) / renewalsPerTtl;
-      for (let renewedMs = performance.now(); !once; ) {
+      for (let renewedMs = performance.now(); !once;) {
         await pause(waitMs, ending.signal);
         const askedMs = performance.now();
         try {

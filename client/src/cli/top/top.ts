@@ -33,7 +33,7 @@ export async function top(context: CommandContext, { intervalMs, once }: TopOpti
   let isEntered = false;
   try {
     await sampler.start(timeout);
-    for (let before = await sampler.sample(); ; ) {
+    for (let before = await sampler.sample(); ;) {
       await pause(intervalMs, ending.signal);
       const after = await sampler.sample();
       if (ending.signal.aborted) return;

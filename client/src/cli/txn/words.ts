@@ -60,7 +60,7 @@ function unescaped(
 
 export function wordsOf(line: string): Word[] {
   const words: Word[] = [];
-  for (let at = 0; at < line.length; ) {
+  for (let at = 0; at < line.length;) {
     if (/\s/.test(line[at]!)) {
       at++;
       continue;

@@ -242,7 +242,7 @@ describe("an authority of the user's own", () => {
   /** How many authorities members trust, and whether the newest issued their certificate, after each turn. */
   async function change(of = own, authority = "company"): Promise<readonly unknown[]> {
     const steps: unknown[] = [];
-    for (let isChanging = true; isChanging; ) {
+    for (let isChanging = true; isChanging;) {
       ({ isChanging } = await turn(of));
       steps.push([trusted(), isMemberOf(authority)]);
     }

@@ -1,11 +1,11 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decadeScale, linearScale, linePath, pointsOf, rowAt, spanFor } from "./scale.ts";
 
 describe("scales", () => {
-  it("contain every value, with few lines at round numbers", () => {
+  it("contain every value, with few lines at round numbers", async () => {
     const value = fc.double({ min: 0, max: 1e7, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(value, (highest) => {
         const scale = linearScale(highest);
         expect(scale.position(highest)).toBeLessThanOrEqual(1 + 1e-9);
@@ -13,7 +13,7 @@ describe("scales", () => {
         expect(scale.ticks.length).toBeLessThan(7);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (a, b) => {
         const scale = decadeScale(Math.min(a, b), Math.max(a, b));
         for (const at of [a, b].map(scale.position)) expect(at >= 0 && at <= 1).toBe(true);

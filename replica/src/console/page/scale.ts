@@ -87,7 +87,7 @@ export interface Point {
 /** Combines values into points of `pointMs` each, by their mean or maximum. Null if there was nothing to measure. */
 export function pointsOf(values: readonly Point[], pointMs: number, how: "mean" | "highest"): Point[] {
   const points: Point[] = [];
-  for (let from = 0; from < values.length; ) {
+  for (let from = 0; from < values.length;) {
     const place = Math.floor(values[from]!.atMs / pointMs);
     let to = from;
     while (to < values.length && Math.floor(values[to]!.atMs / pointMs) === place) to++;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Bucket, type Entry, layOutFile, writeFile } from "./bbolt-file.ts";
 import { fnv1a64 } from "./bbolt-page.ts";
@@ -41,7 +41,7 @@ describe("a file of bbolt", () => {
     );
     const sizes = fc.array(fc.tuple(fc.nat(1500), size), { maxLength: 400, size: "max" });
     await fc.assert(
-      fc.asyncProperty(sizes, sizes, async (first, second) => {
+      fc.property(sizes, sizes, async (first, second) => {
         const [a, b] = [entriesOf(first), entriesOf(second)];
         const found = readBbolt(await written([bucket("a", a), bucket("b", b)]));
         expect([...found]).toEqual([

@@ -52,7 +52,7 @@ export async function readState(
   const encoder = new RecordEncoder();
   // This ends above `totalKeys` during a delete of several turns, whose keys still exist at the revision.
   let foundKeys = 0;
-  for (let left: KeyRange | undefined = EVERYTHING; left !== undefined; ) {
+  for (let left: KeyRange | undefined = EVERYTHING; left !== undefined;) {
     const limits = { maxKeys: STEP_MAX_KEYS, maxBytes: STEP_MAX_BYTES };
     const query = { ...left, ...limits, revision, reverse: false, keysOnly: false, countOnly: false };
     const step = state.rangeStep(query);
@@ -82,7 +82,7 @@ async function readLeases(
   options: ReadOptions,
 ): Promise<Map<bigint, number>> {
   const leases = new Map<bigint, number>();
-  for (let last: bigint | undefined = 0n; last !== undefined; ) {
+  for (let last: bigint | undefined = 0n; last !== undefined;) {
     const after: bigint = last;
     last = await api.read(options, (state) => {
       const ids = state.leases.list(after, STEP_MAX_LEASES);

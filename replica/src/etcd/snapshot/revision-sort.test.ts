@@ -3,7 +3,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { quotaError } from "@rstore/proto/testing/quota-error";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type RevisionRecord, RevisionSort } from "./revision-sort.ts";
 import { ScratchFile } from "./scratch-file.ts";
@@ -29,7 +29,7 @@ describe("the sorter of a snapshot", () => {
     const sizes = fc.oneof({ weight: 9, arbitrary: fc.nat(300) }, { weight: 1, arbitrary: fc.nat(20_000) });
     const added = fc.array(fc.tuple(fc.nat(50), sizes), { maxLength: 300, size: "max" });
     await fc.assert(
-      fc.asyncProperty(added, fc.integer({ min: 1, max: 50 }), async (pairs, atOnce) => {
+      fc.property(added, fc.integer({ min: 1, max: 50 }), async (pairs, atOnce) => {
         const records = pairs.map(([revision, bytes], at) => record(revision, bytes, at));
         const sort = new RevisionSort({ directory, reserveBytes: 0 }, 10_000);
         for (let at = 0; at < records.length; at += atOnce) await sort.add(records.slice(at, at + atOnce));

@@ -238,7 +238,7 @@ async function* merge(cursors: readonly Cursor[]): AsyncGenerator<readonly Revis
     await cursor.advance();
     queue.add({ place, cursor });
   }
-  for (let next = queue.take(); next !== undefined; ) {
+  for (let next = queue.take(); next !== undefined;) {
     const step: RevisionRecord[] = [];
     let bytes = 0;
     while (next !== undefined && step.length < STEP_RECORDS && bytes < STEP_BYTES) {

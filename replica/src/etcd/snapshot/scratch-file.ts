@@ -56,7 +56,7 @@ export class ScratchFile {
     const position = this.#size;
     this.#size += data.length;
     try {
-      for (let at = 0; at < data.length; ) {
+      for (let at = 0; at < data.length;) {
         at += (await this.#file.write(data, at, data.length - at, position + at)).bytesWritten;
       }
     } catch (cause) {
@@ -67,7 +67,7 @@ export class ScratchFile {
 
   async read(position: number, length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafeSlow(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const { bytesRead } = await this.#file.read(bytes, at, length - at, position + at);
       if (bytesRead === 0)
         throw new Error("the scratch file is shorter than the data that was written to it");

@@ -196,7 +196,7 @@ function decodeContents(bytes: Buffer, flags: number): FoundFrame | undefined {
 /** Each part is preceded by its length. */
 function partOffsets(bytes: Buffer): number[] {
   const offsets: number[] = [];
-  for (let at = headerBytes; at + lengthBytes <= bytes.byteLength; ) {
+  for (let at = headerBytes; at + lengthBytes <= bytes.byteLength;) {
     offsets.push(at);
     at += lengthBytes + bytes.readUInt32LE(at);
   }

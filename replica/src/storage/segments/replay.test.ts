@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { emptyBounds, encodeBounds, encodeIdentity } from "../log-state.ts";
 import {
@@ -88,7 +88,7 @@ function torn({ before, name, position, data }: LogWrite, keeps: (sector: number
       old,
       Buffer.alloc(Math.max(0, position + data.byteLength - old.byteLength)),
     ]);
-    for (let at = position; at < position + data.byteLength; ) {
+    for (let at = position; at < position + data.byteLength;) {
       const end = Math.min(position + data.byteLength, (Math.floor(at / sectorBytes) + 1) * sectorBytes);
       if (keeps(Math.floor(at / sectorBytes))) data.copy(bytes, at, at - position, end - position);
       at = end;
@@ -120,13 +120,14 @@ describe("the replay of a log", () => {
     }
   });
 
-  it("restores the state before or after a write of which only some sectors reached the disk", () => {
-    const property = fc.property(fc.nat(writes.length - 1), fc.infiniteStream(fc.boolean()), (at, kept) => {
+  it("restores the state before or after a write of which only some sectors reached the disk", async () => {
+    const endless = fc.iterator(fc.boolean(), { minLength: Number.POSITIVE_INFINITY });
+    const property = fc.property(fc.nat(writes.length - 1), endless, (at, kept) => {
       const write = writes[at]!;
       const possible = [outcome(write.before), outcome(torn(write, () => true))];
-      expect(possible).toContain(outcome(torn(write, () => kept.next().value)));
+      expect(possible).toContain(outcome(torn(write, () => kept.next().value!)));
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   it("refuses a changed bit in data that a later write relied on (B7)", () => {

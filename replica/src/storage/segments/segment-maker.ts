@@ -211,7 +211,7 @@ async function writeZeros(
   const file = await files.open(path, "w");
   try {
     const zeros = Buffer.alloc(sizeBytes);
-    for (let at = 0; at < sizeBytes; ) {
+    for (let at = 0; at < sizeBytes;) {
       const part = zeros.subarray(at, isAwaited() ? sizeBytes : at + zerosBytes);
       await file.write(part, at);
       await file.sync();

@@ -5,7 +5,7 @@ import { readSync } from "node:fs";
  * also end before a sector that fails, and the file would then look cut off.
  */
 export function readFully(descriptor: number, into: Uint8Array, position: number): number {
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const bytesRead = readSync(descriptor, into, at, into.byteLength - at, position + at);
     at += bytesRead;
     if (bytesRead === 0 || at === into.byteLength) return at;

@@ -61,7 +61,7 @@ class SystemFile implements LogFile {
 
   async read(into: Uint8Array, length: number, position: number): Promise<number> {
     // A read that meets a bad sector returns what is before it. Only the next one fails.
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const { bytesRead } = await this.#handle.read(into, at, length - at, position + at);
       at += bytesRead;
       if (bytesRead === 0 || at === length) return at;
@@ -74,7 +74,7 @@ class SystemFile implements LogFile {
 
   async write(data: Uint8Array, position: number): Promise<void> {
     // On a disk that is filling up, a write may be partial. The next one then fails.
-    for (let at = 0; at < data.byteLength; ) {
+    for (let at = 0; at < data.byteLength;) {
       const { bytesWritten } = await this.#handle.write(data, at, data.byteLength - at, position + at);
       at += bytesWritten;
     }

@@ -84,7 +84,7 @@ async function underOneOperator(
   { cluster }: TestStore,
   wait: (timeoutMs: number) => Promise<unknown>,
 ): Promise<void> {
-  for (let leftMs = settleMs; ; ) {
+  for (let leftMs = settleMs; ;) {
     try {
       await wait(leftMs);
       return;

@@ -33,7 +33,7 @@ export class PartFile implements BackupSink {
 
   async write(bytes: Uint8Array): Promise<void> {
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const { bytesWritten } = await this.#file.write(bytes, at);
         at += bytesWritten;
       }

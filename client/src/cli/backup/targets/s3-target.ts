@@ -92,7 +92,7 @@ class S3Target implements BackupTarget {
   async #sizes(prefix: string): Promise<ReadonlyMap<string, number>> {
     const { bucket: Bucket, folder } = this.#place;
     const sizes = new Map<string, number>();
-    for (let token: string | undefined; ; ) {
+    for (let token: string | undefined; ;) {
       const command = new ListObjectsV2Command({
         Bucket,
         Prefix: `${folder}${prefix}`,
