@@ -18,7 +18,7 @@ import { commonJsFolder, writeModuleType, writePackage } from "./write-package.t
 
 /** For `import`. Bundlers need plain imports of Node's modules: they don't follow the banner's require(). */
 const esModule: BuildOptions = { banner: {}, plugins: [], splitting: true };
-/** For `require` in CommonJS modules: older versions of Node can't require an ES module. */
+/** For `require` in CommonJS modules: tools such as Jest can't require an ES module. */
 const commonJs: BuildOptions = { format: "cjs", banner: {} };
 
 const clientLibrary = {

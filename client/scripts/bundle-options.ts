@@ -30,7 +30,7 @@ export const programOptions = {
   bundle: true,
   platform: "node",
   format: "esm",
-  target: "node22",
+  target: `node${/\d+/.exec(packageJson.engines.node)}`,
   sourcemap: true,
   logLevel: "info",
   // CommonJS dependencies call require() for Node's own modules.
@@ -40,19 +40,14 @@ export const programOptions = {
   plugins: [builtinsByRequire],
 } satisfies BuildOptions;
 
-/** The command line and the client library run on the oldest version of Node that package.json names. */
-export const clientOptions = {
-  target: `node${/\d+/.exec(packageJson.engines.node)}`,
-  define: { "Promise.withResolvers": "withResolvers" },
-  inject: ["client/scripts/with-resolvers.ts"],
-} satisfies BuildOptions;
+/** The published client also runs in browsers, Bun and Deno, and other projects' bundlers have to parse it. */
+export const clientOptions = { target: "es2022" } satisfies BuildOptions;
 
 /** The client library for browsers: one file that a page can load without a bundler. */
 export const browserOptions = {
   ...clientOptions,
   entryPoints: { browser: "client/src/browser.ts" },
   platform: "browser",
-  target: "es2022",
   splitting: false,
   banner: {},
   plugins: [],

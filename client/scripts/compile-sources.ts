@@ -22,11 +22,11 @@ import {
 import { basename, join, relative, sep } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { type BuildOptions, build, type Plugin } from "esbuild";
-import { clientOptions, programOptions, repositoryRoot } from "./bundle-options.ts";
+import { programOptions, repositoryRoot } from "./bundle-options.ts";
 import { writeModuleType } from "./write-package.ts";
 
 const programs: Readonly<Record<string, BuildOptions>> = {
-  rstore: { ...clientOptions, entryPoints: { main: "client/src/cli/main.ts" } },
+  rstore: { entryPoints: { main: "client/src/cli/main.ts" } },
   // lmdb looks for its native module in node_modules, relative to its own files.
   "rstore-replica": { entryPoints: { main: "replica/src/main.ts" }, external: ["lmdb"] },
 };

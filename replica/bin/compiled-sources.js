@@ -61,7 +61,6 @@ function modulesAreObserved() {
 }
 
 function canCompile() {
-  if (!process.features.typescript) return false;
   try {
     mkdirSync(cache, { recursive: true });
     accessSync(cache, constants.W_OK);

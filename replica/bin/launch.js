@@ -10,15 +10,14 @@ const launcherVariable = "RSTORE_LAUNCHER_PID";
 /**
  * Runs a program in this process: its compiled JavaScript where it is published, its sources in the repository.
  * A Node that is too old for them starts the Node of the npm package `node` and is one program with it: signals,
- * exit code and death pass both ways. This file itself must run on Node 20.
+ * exit code and death pass both ways. This file itself must run on Node 20, which release 0.1.0 accepted.
  *
  * @param {object} program
  * @param {string} program.script the launching script
  * @param {URL} program.source
  * @param {URL} program.compiled
- * @param {boolean} [program.runsAnywhere] its sources, once compiled, run on every Node that the project names
  */
-export async function launch({ script, source, compiled, runsAnywhere = false }) {
+export async function launch({ script, source, compiled }) {
   // The launcher may already have been killed, so it need not be the parent any more.
   if (process.env[launcherVariable] !== undefined && process.send !== undefined) endWithLauncher();
   else if (process.env.npm_lifecycle_script !== undefined) {
@@ -28,7 +27,7 @@ export async function launch({ script, source, compiled, runsAnywhere = false })
   if (!existsSync(source)) return import(compiled.href);
   const name = /[^/]+(?=\.js$)/.exec(script)?.[0] ?? "";
   endIfPackagesAreDenied(name);
-  const program = await programOfCheckout({ name, script, source, runsAnywhere });
+  const program = await programOfCheckout({ name, script, source });
   if (program === undefined) return;
   try {
     await import(program.href);
@@ -54,15 +53,19 @@ function endIfPackagesAreDenied(name) {
   }
 }
 
+/** The sources need the version of Node.js in `engines` of package.json, with its support of TypeScript switched on. */
+function runsSources() {
+  return Number.parseInt(process.versions.node, 10) >= 26 && Boolean(process.features.typescript);
+}
+
 /** Returns undefined if another version of Node.js runs the program. */
-async function programOfCheckout({ name, script, source, runsAnywhere }) {
-  const isNew = Boolean(process.features.typescript);
-  if (isNew || runsAnywhere) {
+async function programOfCheckout({ name, script, source }) {
+  if (runsSources()) {
     const { compiledSources } = await import("./compiled-sources.js");
     const bundle = compiledSources(name);
-    // Also caches the code that V8 compiles. Older versions of Node.js cannot.
-    if (bundle !== undefined) nodeModule.enableCompileCache?.(fileURLToPath(new URL("v8", bundle)));
-    if (bundle !== undefined || isNew) return bundle ?? source;
+    // Also caches the code that V8 compiles.
+    if (bundle !== undefined) nodeModule.enableCompileCache(fileURLToPath(new URL("v8", bundle)));
+    return bundle ?? source;
   }
   const { runOnBundledNode } = await import("./bundled-node.js");
   runOnBundledNode(name, script, launcherVariable);

@@ -35,7 +35,7 @@ export async function bundlePrograms(
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node22",
+    target: "node26",
     logLevel: "warning",
     // CommonJS dependencies call require() for Node's own modules.
     banner: {

@@ -196,8 +196,7 @@ describe("the command line with real replicas", () => {
     "SIG%s reaches the command of a lock through the launcher of an older Node.js",
     async (signal) => {
       const script = `trap 'exit 42' ${signal}; echo ready; while :; do sleep 0.1; done`;
-      // The launcher starts the newer Node.js if an argument is "backup".
-      const holder = start(["lock", "backup", "--", "sh", "-c", script], "", ["--no-strip-types"]);
+      const holder = start(["lock", "signalled", "--", "sh", "-c", script], "", ["--no-strip-types"]);
       await holder.prints("ready");
       holder.child.kill(`SIG${signal}`);
       expect(await holder.code).toBe(42);

@@ -95,13 +95,7 @@ function addCreate(backup: Command, io: CliIo): void {
       ).conflicts("encryptionKeyFile"),
     )
     .option("--serializable", "the answering member's own state, which may be stale; needs no majority")
-    .addOption(
-      new Option("--compression <method>", "by default zstd, or gzip where Node.js has no zstd").choices([
-        "zstd",
-        "gzip",
-        "none",
-      ]),
-    )
+    .addOption(new Option("--compression <method>", "by default zstd").choices(["zstd", "gzip", "none"]))
     .addHelpText(
       "after",
       `

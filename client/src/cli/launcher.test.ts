@@ -2,7 +2,6 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,6 +9,7 @@ import { isRunning } from "@rstore/proto/testing/is-running";
 import { freePorts } from "@rstore/proto/testing/ports";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import packageJson from "../../../package.json" with { type: "json" };
 
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
 const replica = fileURLToPath(new URL("../../../replica/bin/rstore-replica.js", import.meta.url));
@@ -78,11 +78,8 @@ async function blockedOnDirectory<T>(start: (folder: string) => T): Promise<T> {
 
 /** No process listens on this port, even if a cluster runs on the default port of this machine. */
 const nowhere = ["--endpoints", "http://127.0.0.1:1"];
-/**
- * A command that waits for its standard input. On an older Node, arguments that contain `local` make the launcher start
- * another Node.
- */
-const waiting = [...nowhere, "--timeout", "100ms", "put", "local"];
+/** A command that waits for its standard input. */
+const waiting = [...nowhere, "--timeout", "100ms", "put", "key"];
 
 beforeAll(async () => {
   // The first start compiles the sources in a separate process.
@@ -154,17 +151,13 @@ test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   expect(status).toBe(1);
 });
 
-test("on an older Node, which lacks zstd, backups are read and written by the newer one", async () => {
-  // Accepts connections and never answers.
-  const server = createServer((socket) => socket.unref())
-    .listen(0, "127.0.0.1")
-    .unref();
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  const place = join(tmpdir(), `rstore-never-${port}.backup`);
-  const { child } = launch(true, "--endpoints", `http://127.0.0.1:${port}`, "backup", "create", place);
+test("the Node just below the required version starts the project's own, although it runs TypeScript", async () => {
+  const older = Number(/\d+/.exec(packageJson.engines.node)) - 1;
+  const pretend = `Object.defineProperty(process.versions, "node", { value: "${older}.9.0" })`;
+  const argv = [`--import=data:text/javascript,${encodeURIComponent(pretend)}`, rstore, ...waiting];
+  const child = spawn(process.execPath, argv);
+  started.push(child);
   await expect.poll(() => childrenOf(child.pid!).length, { timeout: 10_000 }).toBe(1);
-  server.close();
 });
 
 test("on an older Node, a signal reaches the command line if it comes just after that process was started", () => {
@@ -284,11 +277,8 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
   });
 });
 
-test.each([
-  ["a Node that runs TypeScript", false],
-  ["an older Node, which runs what was compiled", true],
-])("a command is one process on %s", async (_name, old) => {
-  const { child, ended } = launch(old, ...nowhere, "--timeout", "300ms", "get", "key");
+test("a command is one process on the required version of Node", async () => {
+  const { child, ended } = launch(false, ...nowhere, "--timeout", "300ms", "get", "key");
   const seen = new Set<number>();
   let over = false;
   void ended.then(() => {

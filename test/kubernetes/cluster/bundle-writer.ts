@@ -9,7 +9,7 @@ export async function bundleWriter(): Promise<string> {
     minify: true,
     platform: "node",
     format: "esm",
-    target: "node22",
+    target: "node26",
     write: false,
     // CommonJS dependencies call require() for Node's own modules.
     banner: {

@@ -11,7 +11,6 @@ import { continued } from "./continued.ts";
 import { type CreateOptions, createNext } from "./create-backup.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
 import type { FollowOptions } from "./follow.ts";
-import { defaultCompression } from "./format/block-codec.ts";
 import type { Compression } from "./format/header.ts";
 import type { MarkedEntry } from "./history-mark.ts";
 import { refuseUnencrypted } from "./refuse-unencrypted.ts";
@@ -62,7 +61,7 @@ export async function runCreate(context: CommandContext, place: string, flags: C
   const progress = new ByteProgress(io, "backing up");
   const options: Omit<CreateOptions, "after" | "earlier"> = {
     key: readEncryptionKey(io, flags.encryptionKeyFile),
-    compression: flags.compression ?? defaultCompression,
+    compression: flags.compression ?? "zstd",
     serializable: flags.serializable ?? false,
     timeoutMs: context.options.timeout,
     signal: ending.signal,

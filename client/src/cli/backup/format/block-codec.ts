@@ -1,7 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import * as zlib from "node:zlib";
-import { CliError, exitCodes } from "../../exit-codes.ts";
 import { BackupError, MissingKeyError, WrongKeyError } from "../backup-error.ts";
 import type { BackupEncryption, Compression } from "./header.ts";
 
@@ -12,25 +11,14 @@ type Transform = (data: Uint8Array) => Promise<Uint8Array>;
 
 const unchanged: Transform = async (data) => data;
 
-/** Node.js 20 has no zstd. */
-export const defaultCompression: Compression = "zstdCompress" in zlib ? "zstd" : "gzip";
-
-function zstd(): { readonly compress: Transform; readonly decompress: Transform } {
-  if (!("zstdCompress" in zlib)) {
-    const message = `Node.js ${process.versions.node} has no zstd, which this backup needs: use Node.js 24 or newer`;
-    throw new CliError(exitCodes.error, message);
-  }
-  return { compress: promisify(zlib.zstdCompress), decompress: promisify(zlib.zstdDecompress) };
-}
-
 export function compressor(compression: Compression): Transform {
   if (compression === "none") return unchanged;
-  return compression === "zstd" ? zstd().compress : promisify(zlib.gzip);
+  return promisify(compression === "zstd" ? zlib.zstdCompress : zlib.gzip);
 }
 
 export function decompressor(compression: Compression): Transform {
   if (compression === "none") return unchanged;
-  if (compression === "zstd") return zstd().decompress;
+  if (compression === "zstd") return promisify(zlib.zstdDecompress);
   if (compression === "gzip") return promisify(zlib.gunzip);
   throw new BackupError(`the compression "${compression}" is unknown: use a newer rstore`);
 }
