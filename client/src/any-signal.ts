@@ -1,6 +1,6 @@
 /**
- * `AbortSignal.any` for all runtimes and signals. Older browsers, Node.js before 20.3 and the edge runtime of Next.js
- * lack that function. Others refuse the signal of a polyfill, or never notice its abort.
+ * `AbortSignal.any` for all runtimes and signals. Older browsers and the edge runtime of Next.js lack that function.
+ * Others refuse the signal of a polyfill, or never notice its abort.
  *
  * The caller must abort one of the sources when its work has ended. Until then, each source may keep a listener.
  */

@@ -9,7 +9,7 @@ declare global {
   }
 }
 
-// Some browsers and Node.js before 20.5 have no `Symbol.dispose`. Code that compilers emit for `using` then uses `Symbol.for`.
+// Some browsers have no `Symbol.dispose`. Code that compilers emit for `using` then uses `Symbol.for`.
 export const dispose: typeof Symbol.dispose = Symbol.dispose ?? Symbol.for("Symbol.dispose");
 export const asyncDispose: typeof Symbol.asyncDispose =
   Symbol.asyncDispose ?? Symbol.for("Symbol.asyncDispose");
