@@ -48,6 +48,8 @@ export const browserOptions = {
   ...clientOptions,
   entryPoints: { browser: "client/src/browser.ts" },
   platform: "browser",
+  define: { "Promise.withResolvers": "withResolvers" },
+  inject: ["client/scripts/with-resolvers.ts"],
   splitting: false,
   banner: {},
   plugins: [],
