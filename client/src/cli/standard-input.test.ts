@@ -32,3 +32,25 @@ test.each([
   expect(code).toBe(exitCodes.error);
   expect(await clientOf([fake]).getText("a")).toBeUndefined();
 });
+
+// In Deno, process.stdin is neither a net.Socket nor an fs.ReadStream.
+test.each([
+  ["a pipe", 'printf value | "$@"'],
+  ["a file", 'printf value > file; exec "$@" < file'],
+])("put reads %s even if process.stdin is a plain stream", async (_kind, script) => {
+  const fake = await replica();
+  const cwd = mkdtempSync(join(tmpdir(), "rstore-input-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const likeDeno = `
+    import { PassThrough } from "node:stream";
+    Object.defineProperty(process, "stdin", { value: process.stdin.pipe(new PassThrough()) });`;
+  const preload = `--import=data:text/javascript,${encodeURIComponent(likeDeno)}`;
+  const command = [process.execPath, preload, rstore, "--endpoints", fake.url, "put", "a"];
+  const child = spawn("bash", ["-c", script, "bash", ...command], {
+    cwd,
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  const [message] = await Promise.all([text(child.stderr), once(child, "exit")]);
+  expect(message).toBe("");
+  expect(await clientOf([fake]).getText("a")).toBe("value");
+});

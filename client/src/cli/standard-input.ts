@@ -23,8 +23,11 @@ function inputProblem(): string | undefined {
   if (isatty(0)) return undefined;
   if (!isOpenForReading()) return "is not open for reading, as under nohup";
   if (process.stdin instanceof ReadStream || process.stdin instanceof Socket) return undefined;
+  // Deno uses neither of these classes, so also check the kind of the file.
+  const stats = fstatSync(0);
+  if (stats.isFile() || stats.isFIFO() || stats.isCharacterDevice()) return undefined;
   // Node.js treats every other kind as empty input, so `put` would replace a value with an empty one.
-  return fstatSync(0).isDirectory() ? "is a folder" : "is not a file, a pipe or a stream socket";
+  return stats.isDirectory() ? "is a folder" : "is not a file, a pipe or a stream socket";
 }
 
 /** `nohup` replaces a terminal with /dev/null, which it opens only for writing. */
