@@ -69,6 +69,13 @@ describe("architecture rules of the repository", () => {
     const settings = Object.keys(configSchema.shape).map(environmentName);
     expect(template.match(/\bRSTORE_\w+/g)?.filter((name) => !settings.includes(name))).toEqual([]);
   });
+  it("the client does not call Map.groupBy, which its type check permits and older browsers lack", () => {
+    const callers = sources.filter(
+      ({ path, text }) =>
+        /^(client|proto)\/src\//.test(path) && !isTest(path) && text.includes("Map.groupBy("),
+    );
+    expect(callers.map(({ path }) => path)).toEqual([]);
+  });
   it("the operator's tests share their loaded modules, and so use a spy or a parameter instead of vi.mock", () => {
     const mocking = sources.filter(
       ({ path, code }) => path.startsWith("operator/") && /\bvi\s*\.\s*(mock|doMock)\b/.test(code),
