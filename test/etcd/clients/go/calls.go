@@ -13,6 +13,7 @@ import (
 func checkCalls(ctx context.Context, client *clientv3.Client, prefix string) {
 	checkKeys(ctx, client, prefix)
 	checkTransaction(ctx, client, prefix+"txn/")
+	checkTimeToLive(ctx, client, prefix+"ttl")
 	checkExpiry(ctx, client, prefix+"lease")
 	checkCompaction(ctx, client, prefix+"compacted")
 	members, err := client.MemberList(ctx)
@@ -65,15 +66,25 @@ func checkTransaction(ctx context.Context, client *clientv3.Client, prefix strin
 	expect(len(kvs) == 2 && kvs[0].ModRevision == kvs[1].ModRevision, "keys of one transaction: %v", kvs)
 }
 
+// A lease reports its TTL and its keys. The TTL is long, so that the lease outlasts these calls on a busy machine.
+func checkTimeToLive(ctx context.Context, client *clientv3.Client, key string) {
+	const ttl = 600
+	lease, err := client.Grant(ctx, ttl)
+	check("grant a lease", err)
+	_, err = client.Put(ctx, key, "", clientv3.WithLease(lease.ID))
+	check("put with a lease", err)
+	left, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())
+	check("time to live", err)
+	expect(left.GrantedTTL == ttl && len(left.Keys) == 1 && string(left.Keys[0]) == key,
+		"the lease has a granted TTL of %d s and the keys %q", left.GrantedTTL, left.Keys)
+}
+
 // A lease that nobody keeps alive ends, and its key is deleted.
 func checkExpiry(ctx context.Context, client *clientv3.Client, key string) {
 	lease, err := client.Grant(ctx, 2)
 	check("grant a lease", err)
 	put, err := client.Put(ctx, key, "", clientv3.WithLease(lease.ID))
 	check("put with a lease", err)
-	left, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())
-	check("time to live", err)
-	expect(left.GrantedTTL == 2 && len(left.Keys) == 1 && string(left.Keys[0]) == key, "lease: %v", left)
 
 	watching, cancel := context.WithCancel(ctx)
 	defer cancel()
