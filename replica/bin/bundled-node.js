@@ -16,7 +16,7 @@ export function runOnBundledNode(name, script, launcherVariable) {
   const { node, advice } = findBundledNode();
   if (node === undefined) {
     console.error(
-      `${name}: Node ${process.versions.node} can't run this program: use Node 26 with TypeScript switched on, or ${advice}`,
+      `${name}: Node ${process.versions.node} can't run TypeScript: use Node 26, or ${advice}`,
     );
     process.exit(1);
   }

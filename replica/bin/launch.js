@@ -53,14 +53,9 @@ function endIfPackagesAreDenied(name) {
   }
 }
 
-/** The sources need the version of Node.js in `engines` of package.json, with its support of TypeScript switched on. */
-function runsSources() {
-  return Number.parseInt(process.versions.node, 10) >= 26 && Boolean(process.features.typescript);
-}
-
 /** Returns undefined if another version of Node.js runs the program. */
 async function programOfCheckout({ name, script, source }) {
-  if (runsSources()) {
+  if (process.features.typescript) {
     const { compiledSources } = await import("./compiled-sources.js");
     const bundle = compiledSources(name);
     // Also caches the code that V8 compiles.

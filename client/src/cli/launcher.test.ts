@@ -9,7 +9,6 @@ import { isRunning } from "@rstore/proto/testing/is-running";
 import { freePorts } from "@rstore/proto/testing/ports";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import packageJson from "../../../package.json" with { type: "json" };
 
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
 const replica = fileURLToPath(new URL("../../../replica/bin/rstore-replica.js", import.meta.url));
@@ -151,15 +150,6 @@ test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   expect(status).toBe(1);
 });
 
-test("the Node just below the required version starts the project's own, although it runs TypeScript", async () => {
-  const older = Number(/\d+/.exec(packageJson.engines.node)) - 1;
-  const pretend = `Object.defineProperty(process.versions, "node", { value: "${older}.9.0" })`;
-  const argv = [`--import=data:text/javascript,${encodeURIComponent(pretend)}`, rstore, ...waiting];
-  const child = spawn(process.execPath, argv);
-  started.push(child);
-  await expect.poll(() => childrenOf(child.pid!).length, { timeout: 10_000 }).toBe(1);
-});
-
 test("on an older Node, a signal reaches the command line if it comes just after that process was started", () => {
   const signalAtSpawn = `data:text/javascript,${encodeURIComponent(`
     import { ChildProcess } from "node:child_process";
@@ -277,7 +267,7 @@ describe("a replica on an older Node", { timeout: 120_000 }, () => {
   });
 });
 
-test("a command is one process on the required version of Node", async () => {
+test("a command is one process on a Node that runs TypeScript", async () => {
   const { child, ended } = launch(false, ...nowhere, "--timeout", "300ms", "get", "key");
   const seen = new Set<number>();
   let over = false;
