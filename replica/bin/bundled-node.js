@@ -15,9 +15,7 @@ import { fileURLToPath } from "node:url";
 export function runOnBundledNode(name, script, launcherVariable) {
   const { node, advice } = findBundledNode();
   if (node === undefined) {
-    console.error(
-      `${name}: Node ${process.versions.node} can't run TypeScript: use Node 26, or ${advice}`,
-    );
+    console.error(`${name}: Node ${process.versions.node} can't run TypeScript: use Node 26, or ${advice}`);
     process.exit(1);
   }
   // Listen before the child starts. Otherwise an early signal would end only this process.
