@@ -87,7 +87,7 @@ describe("the built package", { timeout: 120_000 }, () => {
           await using second = clients[1];
         }
         for (const client of clients) console.log(await client.get("a").catch(({ reason }) => reason));`;
-      const { code } = await transform(text, { target: "node20" });
+      const { code } = await transform(text, { target: "es2022" });
       writeFileSync(join(project, "using.js"), code);
       expect((await run(node, "using.js", fake.url)).stdout).toBe("closed\nclosed\n");
     });

@@ -58,8 +58,8 @@ async function programOfCheckout({ name, script, source }) {
   if (process.features.typescript) {
     const { compiledSources } = await import("./compiled-sources.js");
     const bundle = compiledSources(name);
-    // Also caches the code that V8 compiles.
-    if (bundle !== undefined) nodeModule.enableCompileCache(fileURLToPath(new URL("v8", bundle)));
+    // Also caches the code that V8 compiles, if the runtime can.
+    if (bundle !== undefined) nodeModule.enableCompileCache?.(fileURLToPath(new URL("v8", bundle)));
     return bundle ?? source;
   }
   const { runOnBundledNode } = await import("./bundled-node.js");

@@ -214,7 +214,7 @@ describe.skipIf(announced(notLinux))("the README names what the programs need of
     return join(folder, cpu);
   };
 
-  it("the libraries that a minimal system lacks", () => {
+  it("the libraries beyond those of glibc and GCC's C++ runtime", () => {
     const ofEveryNode = ["libc", "libdl", "libgcc_s", "libm", "libpthread", "libstdc++"];
     const listed = execFileSync("ldd", [process.execPath, lmdbFor(process.arch)], { encoding: "utf8" });
     const needed = [...listed.matchAll(/^\s(lib.+?)\.so/gm)].map(([, name]) => name!);

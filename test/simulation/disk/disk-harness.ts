@@ -79,5 +79,5 @@ export class DiskHarness {
   }
 }
 
-/** Wraps a test body that runs simulated worlds. */
-export const inWorld = (body: () => void) => () => fromEventLoop(body);
+/** Wraps a test body that runs simulated worlds. The body must run them before it first waits for a promise. */
+export const inWorld = (body: () => void | Promise<void>) => () => fromEventLoop(body);
