@@ -3,7 +3,7 @@ import { z } from "zod";
 import { logFormats, logLevels } from "../log.ts";
 import {
   address,
-  addressError,
+  addressOrEmpty,
   bytes,
   clientUrl,
   count,
@@ -168,8 +168,7 @@ export const configSchema = z.object({
     .default(10_000)
     .describe("how often a watch stream reports the revision up to which it has sent all changes"),
   etcdApi: flag.default(true).describe("the client port also serves the etcd v3 API, with the same data"),
-  etcdListen: z
-    .union([z.literal(""), address(2379)], { error: addressError(2379, "127.0.0.1") })
+  etcdListen: addressOrEmpty(2379, "127.0.0.1")
     .default("")
     .describe(
       "a further address where clients are served, for programs that expect an etcd at its port, such as 127.0.0.1:2379; none by default",

@@ -42,20 +42,25 @@ export const milliseconds = z.preprocess(
 /** Users of etcd may give a list, because its options accept several addresses or URLs. */
 const isList = (value: unknown) => typeof value === "string" && value.includes(",");
 /** The message for an invalid address. */
-export const addressError =
+const addressError =
   (examplePort: number, exampleHost = "0.0.0.0") =>
   ({ input }: { readonly input?: unknown }) =>
     isList(input)
       ? `give one host:port, not a list; 0.0.0.0:${examplePort} stands for all IPv4 addresses of the host`
       : `give host:port, such as ${exampleHost}:${examplePort}`;
-export const address = (examplePort: number) =>
+export const address = (examplePort: number, exampleHost?: string) =>
   z
     .string()
     .regex(/^(\[[0-9a-fA-F:]+\]|[^:]+):\d{1,5}$/, {
-      error: addressError(examplePort),
+      error: addressError(examplePort, exampleHost),
       abort: true,
     })
     .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
+/** The message is given twice: zod takes it from the address for an invalid text, and from the union for any other value. */
+export const addressOrEmpty = (examplePort: number, exampleHost: string) =>
+  z.union([z.literal(""), address(examplePort, exampleHost)], {
+    error: addressError(examplePort, exampleHost),
+  });
 /** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
 function urlOrEmpty(protocol: RegExp, advice: string) {
   const error = ({ input }: { readonly input?: unknown }) =>
