@@ -18,7 +18,7 @@ import { commonJsFolder, writeModuleType, writePackage } from "./write-package.t
 
 /** For `import`. Bundlers need plain imports of Node's modules: they don't follow the banner's require(). */
 const esModule: BuildOptions = { banner: {}, plugins: [], splitting: true };
-/** For `require` in CommonJS modules: tools such as Jest can't require an ES module. */
+/** A CommonJS build of the library, because tools such as Jest can't load an ES module with `require`. */
 const commonJs: BuildOptions = { format: "cjs", banner: {} };
 
 const clientLibrary = {

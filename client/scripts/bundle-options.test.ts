@@ -7,7 +7,7 @@ import { build } from "esbuild";
 import { expect, onTestFinished, test } from "vitest";
 import { browserOptions, programOptions } from "./bundle-options.ts";
 
-// Safari before 17.4 lacks this function.
+// Safari before 17.4 lacks Promise.withResolvers.
 test("the browser bundle works without Promise.withResolvers", { timeout: 60_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), "rstore-browser-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -11,6 +11,20 @@ import { exitCodes } from "./exit-codes.ts";
 
 const rstore = fileURLToPath(new URL("../../bin/rstore.js", import.meta.url));
 
+/** Runs `rstore put a` as "$@" of the Bash script. $PORT is the port of the replica. */
+async function putFrom(script: string, ...nodeFlags: readonly string[]) {
+  const fake = await replica();
+  const cwd = mkdtempSync(join(tmpdir(), "rstore-input-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const command = [process.execPath, ...nodeFlags, rstore, "--endpoints", fake.url, "put", "a"];
+  const child = spawn("bash", ["-c", `PORT=${new URL(fake.url).port}; ${script}`, "bash", ...command], {
+    cwd,
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  const [message, [code]] = await Promise.all([text(child.stderr), once(child, "exit")]);
+  return { message, code, stored: await clientOf([fake]).getText("a") };
+}
+
 test.each([
   ["0> /dev/null", "is not open for reading"],
   ["0> file", "is not open for reading"],
@@ -18,19 +32,10 @@ test.each([
   // Bash opens a datagram socket for this name. Nothing is sent.
   ["< /dev/udp/127.0.0.1/$PORT", "is not a file, a pipe or a stream socket"],
 ])("put with %s stores nothing, because standard input %s", async (redirection, problem) => {
-  const fake = await replica();
-  const cwd = mkdtempSync(join(tmpdir(), "rstore-input-"));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const command = [process.execPath, rstore, "--endpoints", fake.url, "put", "a"];
-  const script = `PORT=${new URL(fake.url).port}; exec "$@" ${redirection}`;
-  const child = spawn("bash", ["-c", script, "bash", ...command], {
-    cwd,
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const [message, [code]] = await Promise.all([text(child.stderr), once(child, "exit")]);
+  const { message, code, stored } = await putFrom(`exec "$@" ${redirection}`);
   expect(message).toContain(`this command reads standard input, which ${problem}`);
   expect(code).toBe(exitCodes.error);
-  expect(await clientOf([fake]).getText("a")).toBeUndefined();
+  expect(stored).toBeUndefined();
 });
 
 // In Deno, process.stdin is neither a net.Socket nor an fs.ReadStream.
@@ -38,19 +43,11 @@ test.each([
   ["a pipe", 'printf value | "$@"'],
   ["a file", 'printf value > file; exec "$@" < file'],
 ])("put reads %s even if process.stdin is a plain stream", async (_kind, script) => {
-  const fake = await replica();
-  const cwd = mkdtempSync(join(tmpdir(), "rstore-input-"));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
   const likeDeno = `
     import { PassThrough } from "node:stream";
     Object.defineProperty(process, "stdin", { value: process.stdin.pipe(new PassThrough()) });`;
   const preload = `--import=data:text/javascript,${encodeURIComponent(likeDeno)}`;
-  const command = [process.execPath, preload, rstore, "--endpoints", fake.url, "put", "a"];
-  const child = spawn("bash", ["-c", script, "bash", ...command], {
-    cwd,
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const [message] = await Promise.all([text(child.stderr), once(child, "exit")]);
+  const { message, stored } = await putFrom(script, preload);
   expect(message).toBe("");
-  expect(await clientOf([fake]).getText("a")).toBe("value");
+  expect(stored).toBe("value");
 });

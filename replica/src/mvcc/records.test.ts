@@ -42,7 +42,7 @@ const states = fc
   });
 
 describe("keys of rev", () => {
-  test("decode to the revision and have its order", async () => {
+  test("decode to their revision, and sort in the order of revisions", async () => {
     await fc.assert(
       fc.property(revisions, revisions, (a, b) => {
         const [x, y] = [encodeRevKey(a.main, a.sub), encodeRevKey(b.main, b.sub)];

@@ -188,7 +188,7 @@ describe("randomised schedules keep election safety, log matching, leader comple
 });
 
 describe("the harness", () => {
-  it("ends the same schedule the same way", async () => {
+  it("reaches the same state of the cluster when it runs a schedule twice", async () => {
     const [schedule] = await fc.sample(schedules(everything, 100), { seed: 7, numRuns: 1 });
     expect(describeCluster(runSchedule(schedule!))).toBe(describeCluster(runSchedule(schedule!)));
   });

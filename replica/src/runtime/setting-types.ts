@@ -56,12 +56,12 @@ export const address = (examplePort: number, exampleHost?: string) =>
       abort: true,
     })
     .refine((text) => Number(text.slice(text.lastIndexOf(":") + 1)) <= 65_535, "a port is at most 65535");
-/** The message is given twice: zod takes it from the address for an invalid text, and from the union for any other value. */
+/** Both schemas need the message. zod shows that of `address` for an invalid string, and that of the union for other types. */
 export const addressOrEmpty = (examplePort: number, exampleHost: string) =>
   z.union([z.literal(""), address(examplePort, exampleHost)], {
     error: addressError(examplePort, exampleHost),
   });
-/** The message is given twice: zod takes it from `z.url` for an invalid text, and from the union for any other value. */
+/** Both schemas need the message, as in `addressOrEmpty`. */
 function urlOrEmpty(protocol: RegExp, advice: string) {
   const error = ({ input }: { readonly input?: unknown }) =>
     isList(input) ? "give one URL, not a list" : advice;
