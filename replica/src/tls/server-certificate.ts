@@ -5,6 +5,7 @@ import type { Logger } from "../log.ts";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
 import { dropsIntermediate } from "./chain.ts";
 import { hostOf, isValidFor } from "./port-caller.ts";
+import { readSettledCertificate } from "./settled-certificate.ts";
 
 /** Files are read at this interval. Notifications of file systems miss the symbolic links of Kubernetes. */
 const READ_EVERY_MS = 5000;
@@ -41,7 +42,7 @@ export class ServerCertificate {
   /** Rejects with a FatalError if the files contain no usable certificate. */
   static async open(options: ServerCertificateOptions): Promise<ServerCertificate> {
     const { files, port } = options;
-    const certificate = await readCertificate(files).catch((error: Error) => {
+    const certificate = await readSettledCertificate(files).catch((error: Error) => {
       throw new FatalError("invalidConfiguration", `TLS for ${port}: ${error.message}`, { cause: error });
     });
     return new ServerCertificate(options, certificate, await options.findFlaw?.(certificate));
