@@ -30,8 +30,12 @@ function partsFrom(endpoints: readonly FakeReplica[]): Promise<unknown[]> {
   return partsOf(clientOf(endpoints));
 }
 
-async function partsOf({ calls }: Pick<Client, "calls">, timeoutMs = 10_000): Promise<unknown[]> {
-  const options = { timeoutMs, patienceMs: 10_000, signal: new AbortController().signal };
+async function partsOf(
+  { calls }: Pick<Client, "calls">,
+  timeoutMs = 10_000,
+  patienceMs = 10_000,
+): Promise<unknown[]> {
+  const options = { timeoutMs, patienceMs, signal: new AbortController().signal };
   const parts: unknown[] = [];
   for await (const part of readBackup(calls, {}, options)) {
     parts.push(part.case === "end" ? part.value.changes : part.case);
@@ -204,4 +208,42 @@ test("a backup that times out at a blank replica does not also wait for its list
   const blank = await replica({ readBackup: refuse, cluster: { listMembers } });
   await expect(partsOf(clientOf([blank], { discover: true }), 0)).rejects.toThrow("NOT_INITIALIZED");
   expect(listMembers).not.toHaveBeenCalled();
+});
+
+/** Each call gets the next of the answers. The last answer is repeated. */
+function answering(...answers: readonly ("no leader" | "breaks off" | "complete")[]): Promise<FakeReplica> {
+  let calls = 0;
+  return replica({
+    async *readBackup() {
+      const answer = answers[calls++] ?? answers.at(-1);
+      if (answer === "no leader") refuseWithoutLeader();
+      yield create(ReadBackupResponseSchema, { part: { case: "begin", value: {} } });
+      if (answer === "breaks off") throw wireError(Reason.NOT_READY, Outcome.NOT_APPLIED);
+      yield create(ReadBackupResponseSchema, { part: { case: "end", value: { changes: 7n } } });
+    },
+  });
+}
+
+test("a backup that breaks off after its timeout gets time for further attempts", async () => {
+  const only = await answering("breaks off", "no leader", "complete");
+  expect(await partsOf(clientOf([only]), 0)).toEqual(["begin", "begin", 7n]);
+});
+
+test("a member that refused before a backup began is asked again when the backup breaks off", async () => {
+  const breaking = await answering("breaks off");
+  const client = clientOf([breaking, await answering("no leader", "complete")]);
+  expect(await partsOf(client, 0, 0)).toEqual(["begin", "begin", 7n]);
+});
+
+test("the error of a backup that broke off is not one from before it began", async () => {
+  const only = await answering("no leader", "breaks off");
+  await expect(partsOf(clientOf([only]), 10_000, 0)).rejects.toThrow("NOT_READY");
+});
+
+test("a backup that the caller may not read is not retried", async () => {
+  const readBackup = vi.fn((): never => {
+    throw wireError(Reason.PERMISSION_DENIED, Outcome.NOT_APPLIED);
+  });
+  await expect(partsFrom([await replica({ readBackup })])).rejects.toThrow("PERMISSION_DENIED");
+  expect(readBackup).toHaveBeenCalledOnce();
 });
