@@ -12,10 +12,10 @@ const pagesIn = (folder: string): string[] =>
     .filter((name) => name.endsWith(".md"))
     .map((name) => `${folder}/${name}`);
 
-/** These pages also have the mistakes of users, and labels of keys that begin with the product's name. */
-const leftOut = ["docs/reference/reports.md", "docs/reference/backup-format.md"];
+/** This page has labels of keys that begin with the product's name. */
+const leftOut = "docs/reference/backup-format.md";
 const pages = ["README.md", ...["docs/guide", "docs/runbooks", "docs/reference"].flatMap(pagesIn)];
-const manual = pages.filter((path) => !leftOut.includes(path));
+const manual = pages.filter((path) => path !== leftOut);
 
 /** Inline code, and the lines of blocks for a shell or for systemd. Continued lines are joined. */
 function codeOf(text: string): string[] {

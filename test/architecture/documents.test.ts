@@ -100,6 +100,11 @@ it("docs/reference/exit-codes.md has a row for each exit code of a replica", () 
   expect(Object.fromEntries([...rows].map(([, code, name]) => [name, Number(code)]))).toEqual(exitCodes);
 });
 
+it("no page is above 512 KiB, where GitHub stops rendering Markdown", () => {
+  const large = documents.filter(({ text }) => Buffer.byteLength(text) > 512 * 1024);
+  expect(large.map(({ path }) => path)).toEqual([]);
+});
+
 describe("references in the documents", () => {
   it("every relative link and anchor resolves", () => expectNone(checkLinks(documents, exists)));
   it("every table has a header with all its columns", () => expectNone(checkTables(documents)));
