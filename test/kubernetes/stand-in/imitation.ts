@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as timer } from "node:timers/promises";
 import type { ReplicatedStore, ReplicatedStoreSpec } from "@rstore/operator/internal/api/v1alpha1/types";
@@ -18,6 +18,7 @@ import { scratchDirectory } from "../../cluster/reaper.ts";
 import { backupsIn } from "./command-line.ts";
 import { ReplicaPod } from "./replica-pod.ts";
 import { writeSecrets } from "./secret-volumes.ts";
+import { writePodNames } from "./write-pod-names.ts";
 
 const roundMs = 100;
 const namespace = "shop";
@@ -78,7 +79,7 @@ export class Imitation {
   constructor(program: string, issuer: TokenIssuer) {
     this.#program = program;
     this.#objects = new Objects(issuer);
-    this.#writeNames();
+    writePodNames(this.names, this.#addresses);
   }
 
   /** Waits until the store is as the spec asks. */
@@ -283,17 +284,13 @@ export class Imitation {
     });
     this.#pods.set(slot, replica);
     this.#addresses.set(`${store}-${slot}.${store}-peers.${namespace}.svc`, replica.ip);
-    this.#writeNames();
+    writePodNames(this.names, this.#addresses);
     return replica;
   }
 
   #writeSecrets(pod: V1Pod): Promise<ReadonlyMap<string, string> | undefined> {
     const read = async (_kind: string, { name }: { readonly name: string }) => this.#read("Secret", name);
     return writeSecrets({ read } as never, pod, join(this.folder, "secrets"));
-  }
-
-  #writeNames(): void {
-    writeFileSync(this.names, JSON.stringify(Object.fromEntries(this.#addresses)));
   }
 
   #read<T extends KubernetesObject>(kind: string, name: string): T | undefined {

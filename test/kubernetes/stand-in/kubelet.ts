@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { V1Node, V1Pod } from "@rstore/operator/internal/kube/objects";
 import type { AdminApi } from "../admin-api.ts";
@@ -7,6 +7,7 @@ import { claimOf, isDeleting, isReady, type Objects, placeOf, uidOf } from "./ob
 import { ReplicaPod } from "./replica-pod.ts";
 import { writeSecrets } from "./secret-volumes.ts";
 import { ignoreOutdated } from "./stateful-sets.ts";
+import { writePodNames } from "./write-pod-names.ts";
 
 const graceMs = 5000;
 
@@ -28,7 +29,7 @@ export class Kubelet {
     this.#folder = folder;
     this.#program = program;
     mkdirSync(join(folder, "volumes"), { recursive: true });
-    this.#writeNames();
+    writePodNames(this.#namesFile, this.#names);
   }
 
   async keep({ pods, claims, nodes }: Objects): Promise<void> {
@@ -98,7 +99,7 @@ export class Kubelet {
     });
     this.#pods.set(uidOf(pod), replica);
     this.#names.set(`${name}.${pod.spec?.subdomain}.${namespace}.svc`, replica.ip);
-    this.#writeNames();
+    writePodNames(this.#namesFile, this.#names);
     return replica;
   }
 
@@ -128,12 +129,6 @@ export class Kubelet {
 
   get #namesFile(): string {
     return join(this.#folder, "names.json");
-  }
-
-  #writeNames(): void {
-    const draft = `${this.#namesFile}.new`;
-    writeFileSync(draft, JSON.stringify(Object.fromEntries(this.#names)));
-    renameSync(draft, this.#namesFile);
   }
 }
 
