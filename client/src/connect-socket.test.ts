@@ -169,6 +169,19 @@ describe("a client over TLS", () => {
     await expect(clientOf([url], { tls }).put("a", "1")).resolves.toMatchObject({ revision: 2n });
   });
 
+  // OpenSSL skips a mark only in the first line that it reads for a block. Bun and Deno don't skip that one either.
+  test.each([
+    ["text", (pem: string) => pem],
+    ["bytes", (pem: string) => new TextEncoder().encode(pem)],
+    ["a list", (pem: string) => [pem]],
+  ])("takes PEM as %s with a byte-order mark after a comment, as in joined files", async (_name, convert) => {
+    const url = await tlsReplica(await authority.issue("server"));
+    const { cert, key } = await authority.issue("client");
+    const joined = (pem: string | Buffer) => convert(`# renewed\n\uFEFF${pem}`) as string;
+    const tls = { ca: joined(authority.cert), cert: joined(cert), key: joined(key) };
+    await expect(clientOf([url], { tls }).put("a", "1")).resolves.toMatchObject({ revision: 2n });
+  });
+
   test("says that a replica does not speak TLS", async () => {
     const { url } = await replica();
     const client = clientOf([url.replace("http:", "https:")], { timeoutMs: 300 });

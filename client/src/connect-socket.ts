@@ -19,12 +19,26 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
     : connectTls({
         ...(net.isIPv6(host) && { checkServerIdentity: checkHost }),
         // Node.js accepts any Uint8Array, but its types allow only Buffers.
-        ...(options as tls.ConnectionOptions),
+        ...(withoutByteOrderMarks(options) as tls.ConnectionOptions),
         ...place,
         servername: options?.servername ?? serverNameOf(host),
         ALPNProtocols: ["h2"],
       });
   return socket.setNoDelay();
+}
+
+/** Bun and Deno miss a block of PEM that follows a byte-order mark. Node.js does if other text precedes the mark. */
+function withoutByteOrderMarks(options: TlsOptions | undefined): object {
+  const cleaned: Record<string, unknown> = { ...options };
+  for (const name of ["ca", "cert", "key"]) cleaned[name] &&= replaceMarks(cleaned[name]);
+  return cleaned;
+}
+
+/** A mark becomes a line feed, because an empty `ca` would mean the public authorities. */
+function replaceMarks(pem: unknown): unknown {
+  if (Array.isArray(pem)) return pem.map(replaceMarks);
+  const text = ArrayBuffer.isView(pem) ? textFrom(pem as Uint8Array) : pem;
+  return typeof text === "string" && text !== "" ? text.replaceAll("\uFEFF", "\n") : pem;
 }
 
 /** Node.js throws for options that it can't use, before it connects. */
