@@ -128,6 +128,27 @@ test("the signal of a turn is aborted when the store says that the turn is lost"
   expect(given?.signal.aborted).toBe(true);
 });
 
+test.each([
+  ["before", true],
+  ["during", false],
+])(
+  "a turn whose lease ends %s its task leaves no timer that keeps the process running",
+  async (_when, isEarly) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const close = (): void => leases[0]!.abort(new RstoreError("closed", "the client is closed"));
+    const { store, leases } = storeWith(() => {
+      if (isEarly) close();
+      return [own];
+    });
+    const task = (): number => {
+      close();
+      return vi.getTimerCount();
+    };
+    expect(await takeTurn(store, line, task, {})).toBe(0);
+  },
+);
+
 test("waitMs limits the time until the turn, not the task", async () => {
   vi.useFakeTimers();
   try {

@@ -39,9 +39,13 @@ export async function whileHeld<T>(
   };
   // If the store does not answer, the lease ends by itself.
   const timer = setInterval(() => check().catch(() => {}), intervalMs);
+  // The task of `acquireLock` outlasts a closed client unless the lock is released. The timer would keep the process running.
+  const stop = (): void => clearInterval(timer);
+  if (lease.signal.aborted) stop();
+  else lease.signal.addEventListener("abort", stop, { once: true });
   try {
     return await task();
   } finally {
-    clearInterval(timer);
+    stop();
   }
 }
