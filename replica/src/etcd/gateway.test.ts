@@ -110,6 +110,15 @@ it("redirects a path with a double slash, which results from an address that end
   expect(await fetch(`${etcd.baseUrl}//unknown`)).toMatchObject({ status: 404, redirected: false });
 });
 
+it.each([
+  ["GET", "/v2/machines"],
+  ["PUT", "/v2/keys/greeting?value=hello"],
+])("tells a program of the v2 API to use v3 (%s %s)", async (method, path) => {
+  const answer = await fetch(`${etcd.baseUrl}${path}`, { method });
+  expect(answer.status).toBe(404);
+  expect(await answer.json()).toMatchObject({ message: expect.stringMatching(/v2 API.*use its v3 API/) });
+});
+
 it("streams a watch as lines", async () => {
   const gone = new AbortController();
   const { body } = await fetch(`${etcd.baseUrl}/v3/watch`, {

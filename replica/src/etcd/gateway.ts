@@ -111,6 +111,16 @@ export function createGateway(parts: EtcdParts, calls: EtcdCalls, shared: PlainS
       sendAnswer(response, jsonAnswer(200, {}), false);
       return true;
     }
+    if (path.startsWith("/v2/")) {
+      refuseBody(request, response);
+      const message = "the v2 API of etcd is not served: use its v3 API, or /key/{key}";
+      sendAnswer(
+        response,
+        jsonAnswer(404, errorBody(Code.Unimplemented, message)),
+        request.method === "HEAD",
+      );
+      return true;
+    }
     if (post === undefined && get === undefined) return false;
     // An address that ends with a slash results in `//v3/…`. etcd redirects it, and `curl -L` follows.
     if (path !== givenPath) {
