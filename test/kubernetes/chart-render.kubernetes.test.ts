@@ -23,6 +23,17 @@ async function render(namespace: string, values: object = {}): Promise<readonly 
     .filter((object) => object !== null);
 }
 
+/** `helm template` prints no notes, and `helm upgrade` needs a cluster. */
+function renderNotes(...flags: string[]): Promise<string> {
+  const folder = scratchDirectory("chart");
+  cpSync(chartFolder, folder, { recursive: true });
+  const template = 'notes: {{ include "rstore/templates/NOTES.txt" . | quote }}';
+  writeFileSync(join(folder, "templates", "notes.yaml"), template);
+  return helm("template", folder, "--show-only=templates/notes.yaml", ...flags);
+}
+
+const { appVersion } = parse(readFileSync(join(chartFolder, "Chart.yaml"), "utf8")) as { appVersion: string };
+
 const bindings = (objects: readonly Rendered[]) =>
   objects.filter(({ kind }) => kind === "ClusterRoleBinding");
 
@@ -195,16 +206,27 @@ describe("the rendered chart", () => {
   });
 
   it("says after an upgrade that stores keep their version", async () => {
-    // `helm template` prints no notes, and `helm upgrade` needs a cluster.
-    const folder = scratchDirectory("chart");
-    cpSync(chartFolder, folder, { recursive: true });
-    const template = 'notes: {{ include "rstore/templates/NOTES.txt" . | quote }}';
-    writeFileSync(join(folder, "templates", "notes.yaml"), template);
-    const notes = (...flags: string[]) =>
-      helm("template", folder, "--show-only=templates/notes.yaml", ...flags);
-    expect(await notes("--is-upgrade")).toContain("spec.version");
-    expect(await notes()).not.toContain("spec.version");
+    expect(await renderNotes("--is-upgrade")).toContain("spec.version");
+    expect(await renderNotes()).not.toContain("spec.version");
   });
+
+  it("names the operator by its image tag if one is set, since the chart's version may not be the image's", async () => {
+    expect(await renderNotes("--set=image.tag=0.1.0")).toContain(
+      "operator with the image tag 0.1.0 is installed",
+    );
+    expect(await renderNotes()).toContain(`operator of rstore ${appVersion} is installed`);
+  });
+
+  it.each(["image", "replicaImage"])(
+    "warns after an upgrade of a tag of %s from another version",
+    async (key) => {
+      const notes = (tag: string) => renderNotes("--is-upgrade", `--set=${key}.tag=${tag}`);
+      expect(await notes("0.1.0")).toContain(`WARNING: ${key}.tag is 0.1.0`);
+      for (const tag of ["", "null", `${appVersion}-2`, `${appVersion}@sha256:${"a".repeat(64)}`]) {
+        expect(await notes(tag)).not.toContain("WARNING");
+      }
+    },
+  );
 
   it("warns that existing stores outside watchNamespaces keep their last status", async () => {
     const flags = ["--dry-run=client", "--kubeconfig=/dev/null", "--set=watchNamespaces={one}"];
