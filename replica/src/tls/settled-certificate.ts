@@ -1,4 +1,6 @@
+import type { Stats } from "node:fs";
 import { stat } from "node:fs/promises";
+import { dirname } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { abandonAtExit } from "@rstore/proto/program/end-process";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
@@ -9,8 +11,8 @@ const RETRY_EVERY_MS = 100;
 const RETRIES_MAX = 50;
 
 /**
- * Reads the certificate with which a port opens. A renewal empties each file before it writes it, and writes certificate and key
- * one after the other. So unusable files are read again while they are new.
+ * Reads the certificate with which a port opens. A renewal empties or removes each file before it writes it, and writes
+ * certificate and key one after the other. So unusable files are read again while they are new.
  */
 export async function readSettledCertificate(files: CertificateFiles): Promise<Certificate> {
   for (let retries = 0; ; retries++) {
@@ -18,20 +20,29 @@ export async function readSettledCertificate(files: CertificateFiles): Promise<C
     try {
       return await readCertificate(files);
     } catch (error) {
-      if (retries === RETRIES_MAX || !(await hasChanged(files, sinceMs))) throw error;
+      if (retries === RETRIES_MAX || !(await mayBeRenewed(files, sinceMs))) throw error;
     }
     await wait(RETRY_EVERY_MS);
   }
 }
 
 /** Uses the time of the inode, because `cp -p` and `rsync` keep the time of the contents. */
-async function hasChanged(
+async function mayBeRenewed(
   { certFile, keyFile, caFile }: CertificateFiles,
   sinceMs: number,
 ): Promise<boolean> {
-  for (const file of [certFile, keyFile, caFile]) {
-    const found = file === undefined ? undefined : await abandonAtExit(stat(file)).catch(() => undefined);
-    if (found !== undefined && found.ctimeMs >= sinceMs) return true;
+  let hasChanged = false;
+  for (const file of [certFile, keyFile, caFile].filter((file) => file !== undefined)) {
+    const found = await statIfThere(file);
+    // A pipe can be read only once.
+    if (found?.isFile() === false) return false;
+    // The removal of a file changes its folder.
+    const changed = found ?? (await statIfThere(dirname(file)));
+    hasChanged ||= changed !== undefined && changed.ctimeMs >= sinceMs;
   }
-  return false;
+  return hasChanged;
+}
+
+function statIfThere(path: string): Promise<Stats | undefined> {
+  return abandonAtExit(stat(path)).catch(() => undefined);
 }
