@@ -221,8 +221,16 @@ describe("the rendered chart", () => {
     "warns after an upgrade of a tag of %s from another version",
     async (key) => {
       const notes = (tag: string) => renderNotes("--is-upgrade", `--set=${key}.tag=${tag}`);
-      expect(await notes("0.1.0")).toContain(`WARNING: ${key}.tag is 0.1.0`);
-      for (const tag of ["", "null", `${appVersion}-2`, `${appVersion}@sha256:${"a".repeat(64)}`]) {
+      for (const tag of ["0.1.0", `${appVersion}1`]) {
+        expect(await notes(tag)).toContain(`WARNING: ${key}.tag is ${tag}`);
+      }
+      for (const tag of [
+        "",
+        "null",
+        `v${appVersion}`,
+        `${appVersion}-2`,
+        `${appVersion}@sha256:${"a".repeat(64)}`,
+      ]) {
         expect(await notes(tag)).not.toContain("WARNING");
       }
     },
