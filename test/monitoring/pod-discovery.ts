@@ -1,8 +1,8 @@
-import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as timer } from "node:timers/promises";
 import type { V1Pod } from "@rstore/operator/internal/kube/objects";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
+import { replaceFile } from "../cluster/replace-file.ts";
 
 const intervalMs = 1_000;
 
@@ -39,8 +39,7 @@ export class PodDiscovery {
       const pods = await this.#list().catch(() => undefined);
       const text = pods === undefined ? written : JSON.stringify(pods.flatMap(targetsOf));
       if (text !== written) {
-        writeFileSync(`${this.file}.new`, text);
-        renameSync(`${this.file}.new`, this.file);
+        replaceFile(this.file, text);
         written = text;
       }
       await timer(intervalMs);

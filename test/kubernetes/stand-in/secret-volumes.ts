@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { V1Pod, V1Secret } from "@rstore/operator/internal/kube/objects";
+import { replaceFile } from "../../cluster/replace-file.ts";
 import type { AdminApi } from "../admin-api.ts";
 
 /**
@@ -22,7 +23,7 @@ export async function writeSecrets(
     mkdirSync(target, { recursive: true });
     for (const [file, text] of Object.entries(found.data ?? {})) {
       const [path, content] = [join(target, file), Buffer.from(text, "base64")];
-      if (!existsSync(path) || !readFileSync(path).equals(content)) writeFileSync(path, content);
+      if (!existsSync(path) || !readFileSync(path).equals(content)) replaceFile(path, content);
     }
     const mounts = spec?.containers[0]?.volumeMounts ?? [];
     folders.set(mounts.find((mount) => mount.name === name)?.mountPath ?? "", target);

@@ -1,8 +1,6 @@
-import { renameSync, writeFileSync } from "node:fs";
+import { replaceFile } from "../../cluster/replace-file.ts";
 
-/** Replaces the file of addresses in one step, because pod-names.ts reads it in running replicas. */
+/** Writes the file of addresses that pod-names.ts reads in running replicas. */
 export function writePodNames(file: string, addresses: ReadonlyMap<string, string>): void {
-  const draft = `${file}.new`;
-  writeFileSync(draft, JSON.stringify(Object.fromEntries(addresses)));
-  renameSync(draft, file);
+  replaceFile(file, JSON.stringify(Object.fromEntries(addresses)));
 }
