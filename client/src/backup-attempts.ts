@@ -37,7 +37,7 @@ export class BackupAttempts {
   readonly #damagedUrls = new Set<string>();
   /** The endpoints that have failed since the last part. */
   readonly #failedUrls = new Set<string>();
-  /** Whether to ask every replica, including the leader. Set after the timeout, or when another replica may not refuse. */
+  /** Whether to ask every replica, including the leader. Set after the timeout, or when another replica might answer. */
   #isAskingAll = false;
 
   constructor(calls: Calls, options: BackupAttemptOptions, signal: AbortSignal) {

@@ -27,7 +27,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   return socket.setNoDelay();
 }
 
-/** Bun and Deno miss a block of PEM that follows a byte-order mark. Node.js does if other text precedes the mark. */
+/** Bun and Deno miss a block of PEM that follows a byte-order mark. Node.js misses it only if other text precedes the mark. */
 function withoutByteOrderMarks(options: TlsOptions | undefined): object {
   const cleaned: Record<string, unknown> = { ...options };
   for (const name of ["ca", "cert", "key"]) cleaned[name] &&= replaceMarks(cleaned[name]);
