@@ -1,3 +1,4 @@
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { idText } from "../bytes.ts";
 import type { Client } from "../client.ts";
 import { timeoutText, withWholeTime } from "../error-texts.ts";
@@ -222,7 +223,7 @@ function warnOfSharedUrls(context: CommandContext, { members }: MemberList): voi
 
 /**
  * Each of several clusters looks healthy by itself, while clients write to any of them (B3). A cluster also looks healthy
- * without a replica that has left it, so such endpoints get a note.
+ * without a replica that has left it, or whose place a copy has taken, so such endpoints get a note.
  */
 async function foreignEndpoints(
   context: CommandContext,
@@ -233,7 +234,14 @@ async function foreignEndpoints(
   const others = context.endpoints.filter((endpoint) => !memberUrls.includes(endpoint));
   const statuses = await Promise.all(others.map((endpoint) => statusForCheck(context, endpoint)));
   for (const [at, status] of statuses.entries()) {
-    if (status === undefined || members.some(({ id }) => id === status.header.memberId)) continue;
+    if (status === undefined) continue;
+    if (members.some(({ id }) => id === status.header.memberId)) {
+      const refusal = status.problems.find((problem) => problem.includes(problemPhrases.otherProcess));
+      if (refusal !== undefined) {
+        context.progress(`note: ${others[at]} is not among the members below: ${refusal}`);
+      }
+      continue;
+    }
     const wasRemoved = status.role === "removed" && status.header.clusterId === clusterId;
     if (!wasRemoved && status.header.clusterId !== 0n) continue;
     context.progress(

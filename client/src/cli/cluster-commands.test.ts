@@ -1,5 +1,6 @@
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
+import { problemPhrases } from "@rstore/proto/words/problems";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
 import { farUrlOf, replica } from "../testing/client-harness.ts";
@@ -81,6 +82,23 @@ test.each([
   expect(run).toMatchObject({ code: 0, stderr: expect.stringContaining(`${outside.url} ${why}`) });
   expect(run.stdout).not.toContain(outside.url);
 });
+
+test.each(["status", "health --members", "hash"])(
+  "%s names a given endpoint that is refused because another process has its member id (B2)",
+  async (command) => {
+    const member = await replicaOf(0xc1n);
+    const refused = await replicaOf(0xc1n, member.url);
+    const problem = `${problemPhrases.otherProcess} at http://d.example:4101`;
+    refused.hooks.maintenance = {
+      status: () => ({ header: refused.header(), problems: ["no leader is known", problem] }),
+    };
+    const run = await runCli(["--endpoints", `${member.url},${refused.url}`, ...command.split(" ")]);
+    expect(run).toMatchObject({
+      code: 0,
+      stderr: `note: ${refused.url} is not among the members below: ${problem}\n`,
+    });
+  },
+);
 
 test.each(["status", "hash"])(
   "%s shows the member that has replaced a member that is cut off",

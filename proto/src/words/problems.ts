@@ -1,6 +1,6 @@
 /**
- * Phrases by which the operator recognizes problems in the status of a replica. They must not change, because the two
- * may run different versions.
+ * Phrases by which the operator and the command line recognize problems in the status of a replica. They must not
+ * change, because these programs may run different versions.
  */
 export const problemPhrases = {
   certificate: "the TLS certificate for",
