@@ -64,7 +64,7 @@ export class BackupAttempts {
     this.#failedUrls.clear();
   }
 
-  /** Resolves when the next attempt is due. Rejects with the error for the caller if there is to be none. */
+  /** Resolves when the next attempt is due. Rejects with the caller's error if no attempt follows. */
   async failed(endpoint: Endpoint, error: AttemptError): Promise<void> {
     this.#failedUrls.add(endpoint.url);
     this.#throwIfRefused(error);

@@ -34,7 +34,7 @@ function withoutByteOrderMarks(options: TlsOptions | undefined): object {
   return cleaned;
 }
 
-/** A mark becomes a line feed, because an empty `ca` would mean the public authorities. */
+/** Replaces each mark by a line feed. Removing it could leave `ca` empty, which selects the public authorities. */
 function replaceMarks(pem: unknown): unknown {
   if (Array.isArray(pem)) return pem.map(replaceMarks);
   const text = ArrayBuffer.isView(pem) ? textFrom(pem as Uint8Array) : pem;
