@@ -11,7 +11,7 @@ const FIRST_BREAK_PAUSE_MS = 10;
 export interface BackupAttemptOptions {
   /** How long the first answer may take. Each endpoint is asked at least once, even if that takes longer. */
   readonly timeoutMs: number;
-  /** How long no replica may answer after that. */
+  /** How long to retry after a backup has broken off. */
   readonly patienceMs: number;
   /** Called when a backup breaks off halfway, before it is retried. It may throw to end the retries. */
   readonly onBreak?: (url: string, error: AttemptError, waitMs: number) => void;
@@ -32,7 +32,7 @@ export class BackupAttempts {
   #count = 0;
   /** The attempts that have failed after a part. */
   #breaks = 0;
-  /** The error since the last part that explains most. */
+  /** The error with the highest weight since the last part. */
   #failure: Failure | undefined;
   readonly #damagedUrls = new Set<string>();
   /** The endpoints that have failed since the last part. */
@@ -134,7 +134,10 @@ function isDamaged({ facts }: AttemptError): boolean {
   return facts.subject === DAMAGED_STORE;
 }
 
-/** A missing majority or damage explains more than an endpoint that is down, and a given endpoint more than a learned one. */
+/**
+ * The caller gets the error with the highest weight. From high to low: a missing majority, a damaged store, a failure of a
+ * configured endpoint, a failure of a discovered endpoint.
+ */
 function weightOf(error: AttemptError, { configured }: Endpoint): number {
   if (error.reason === "no-leader" || error.reason === "deadline-exceeded") return 3;
   return isDamaged(error) ? 2 : Number(configured);

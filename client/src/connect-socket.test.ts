@@ -169,7 +169,7 @@ describe("a client over TLS", () => {
     await expect(clientOf([url], { tls }).put("a", "1")).resolves.toMatchObject({ revision: 2n });
   });
 
-  // OpenSSL skips a mark only in the first line that it reads for a block. Bun and Deno don't skip that one either.
+  // Node.js accepts a byte-order mark only if no other text precedes it. Bun and Deno never accept one.
   test.each([
     ["text", (pem: string) => pem],
     ["bytes", (pem: string) => new TextEncoder().encode(pem)],

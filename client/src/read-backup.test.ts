@@ -235,7 +235,7 @@ test("a member that refused before a backup began is asked again when the backup
   expect(await partsOf(client, 0, 0)).toEqual(["begin", "begin", 7n]);
 });
 
-test("the error of a backup that broke off is not one from before it began", async () => {
+test("a backup that breaks off reports that failure, and not the error of an earlier attempt", async () => {
   const only = await answering("no leader", "breaks off");
   await expect(partsOf(clientOf([only]), 10_000, 0)).rejects.toThrow("NOT_READY");
 });

@@ -15,7 +15,7 @@ export type BackupPart = ReadBackupResponse["part"];
 
 /**
  * Reads the data of a backup from a follower if there is one. If the replica fails, another one answers from the start:
- * a second `begin` replaces all parts before it. The retry asks for no rests, so that it ends before another replica fails.
+ * a second `begin` replaces all parts before it. A retry is read at full speed, because its replica may fail, too.
  */
 export async function* readBackup(
   calls: Calls,

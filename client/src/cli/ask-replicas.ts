@@ -223,7 +223,7 @@ function warnOfSharedUrls(context: CommandContext, { members }: MemberList): voi
 
 /**
  * Each of several clusters looks healthy by itself, while clients write to any of them (B3). A cluster also looks healthy
- * without a replica that has left it, or whose place a copy has taken, so such endpoints get a note.
+ * if an endpoint is a replica that has left it, or a refused copy of a member. Such endpoints get a note.
  */
 async function foreignEndpoints(
   context: CommandContext,

@@ -59,7 +59,7 @@ test("a port opens although a renewal has removed the files", async () => {
   expect(String((await open(files)).current.cert).trim()).toBe(next.certFile.trim());
 });
 
-test("a wrong certificate in a pipe is refused at the first reading, because a second one would wait for ever", async () => {
+test("a wrong certificate in a pipe is refused without a retry, which would wait for ever", async () => {
   const { files, next } = await beforeRenewal();
   rmSync(files.certFile);
   execFileSync("mkfifo", [files.certFile]);

@@ -11,7 +11,7 @@ const RETRY_EVERY_MS = 100;
 const RETRIES_MAX = 50;
 
 /**
- * Reads the certificate with which a port opens. A renewal empties or removes each file before it writes it, and writes
+ * Reads a port's certificate at the start. A renewal empties or removes each file before it writes it, and writes
  * certificate and key one after the other. So unusable files are read again while they are new.
  */
 export async function readSettledCertificate(files: CertificateFiles): Promise<Certificate> {
@@ -26,7 +26,7 @@ export async function readSettledCertificate(files: CertificateFiles): Promise<C
   }
 }
 
-/** Uses the time of the inode, because `cp -p` and `rsync` keep the time of the contents. */
+/** Whether the files have changed since `sinceMs`. Uses ctime, because `cp -p` and `rsync -t` preserve mtime. */
 async function mayBeRenewed(
   { certFile, keyFile, caFile }: CertificateFiles,
   sinceMs: number,
