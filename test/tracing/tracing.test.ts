@@ -41,7 +41,10 @@ function clientOf(replica: ReplicaProcess): Client {
   return new Client({ endpoints: [replica.clientUrl], discover: false, exactlyOnce: false, tracing });
 }
 
-/** Waits for the newest trace of a put with this result, until it has all of these spans. */
+/**
+ * Waits for the newest trace of a put with this result, until it has a span for each of these names, and the parent of
+ * each span. A parent ends after its children, so it can be in a later export. Its name may be there already.
+ */
 async function traceOf(end: "ok" | "failed", names: readonly string[]): Promise<readonly ReceivedSpan[]> {
   return eventually(`a trace of a put that ${end}, with ${names.join(", ")}`, () => {
     const isRoot = ({ name, parentSpanId }: ReceivedSpan) => name === "rstore put" && parentSpanId === "";
@@ -50,7 +53,9 @@ async function traceOf(end: "ok" | "failed", names: readonly string[]): Promise<
     );
     if (begun === undefined) return undefined;
     const spans = collector.spans.filter(({ traceId }) => traceId === begun.traceId);
-    return names.every((name) => spans.some((span) => span.name === name)) ? spans : undefined;
+    const ids = new Set(spans.map(({ spanId }) => spanId));
+    const hasParents = spans.every((span) => isRoot(span) || ids.has(span.parentSpanId));
+    return hasParents && names.every((name) => spans.some((span) => span.name === name)) && spans;
   });
 }
 
@@ -141,12 +146,13 @@ describe("traces", { timeout: 90_000 }, () => {
     const client = clientOf(cluster.replica(0));
     await Promise.all(["a", "b", "c"].map((key) => client.put(key, "v")));
     client.close();
-    await provider.forceFlush();
-    const calls = collector.spans.filter(({ name }) => name === "rstore put").slice(-3);
-    const [first, ...others] = calls.map(({ spanId }) => spanId);
-    const sent = collector.spans.findLast(({ name, kind }) => name === request && kind === 3)!;
-    expect(sent.parentSpanId).toBe(first);
-    expect(sent.links).toEqual(others);
+    const sent = await eventually("the span of the request arrives", () =>
+      collector.spans.find(({ links }) => links.length > 0),
+    );
+    const callIds = () =>
+      collector.spans.filter(({ name }) => name === "rstore put").map(({ spanId }) => spanId);
+    await expect.poll(() => callIds().slice(-3)).toEqual([sent.parentSpanId, ...sent.links]);
+    expect(sent).toMatchObject({ name: request, kind: 3 });
   });
 
   it("of calls in a shared request: the request is a child of a call that is sampled", () => {
