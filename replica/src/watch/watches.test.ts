@@ -15,6 +15,11 @@ function put(store: Store, value: string, key = "k"): void {
   store.put({ key: bytesFromText(key), value: bytesFromText(value), ...options });
 }
 
+function deleteRange(store: Store, start: string, end: string): void {
+  const range = { start: bytesFromText(start), end: bytesFromText(end) };
+  store.delete({ ...range, previous: false, expectedModRevision: undefined });
+}
+
 function newCall(): WatchCall {
   return new WatchCall({ maxBytes: () => 1_000_000, messageMaxBytes: 1_000_000, wake: () => {} });
 }
@@ -51,12 +56,7 @@ test("a change reaches watches that are up to date even if it is compacted immed
 test("a watch from the compacted revision gets its deletes without the previous values (etcd#19179)", () => {
   const store = new Store(new MemoryBackend());
   for (const key of ["a", "b", "a"]) put(store, "old", key);
-  store.delete({
-    start: bytesFromText("a"),
-    end: bytesFromText("c"),
-    previous: false,
-    expectedModRevision: undefined,
-  });
+  deleteRange(store, "a", "c");
   for (const value of ["1", "2"]) put(store, value, "a");
   store.compact(5n, true);
   const watches = new Watches(store, { messageMaxBytes: 1_000_000 });
@@ -74,6 +74,24 @@ test("a watch from the compacted revision gets its deletes without the previous 
   while (store.compactStep({ maxRecords: 10, maxBytes: 1000 }));
   expect(sentFrom(5)).toEqual([expect.anything(), "5 a deleted", "5 b deleted", ...later]);
   expect(sentFrom(4)).toEqual([{ type: "compacted", id: 1, keptFrom: 5 }]);
+});
+
+test("a watch that is behind ends if compaction has removed only a part of its next revision", () => {
+  const store = new Store(new MemoryBackend());
+  const watches = new Watches(store, { messageMaxBytes: 1_000_000 });
+  for (const key of ["a", "b"]) put(store, "old", key);
+  const call = newCall();
+  watches.add(store, { id: 1, span: everything, start: 4, ...plain }, call);
+  deleteRange(store, "a", "c");
+  put(store, "new");
+  store.compact(5n, true);
+  store.compactStep({ maxRecords: 100, maxBytes: 100_000, maxRemovals: 1 });
+  expect(store.changesLeftFrom).toEqual({ main: 4, sub: 1 });
+  watches.step(store, { maxRecords: 100, maxBytes: 100_000 });
+  expect(takeAll(watches, call)).toEqual([
+    { type: "started", id: 1, start: 4 },
+    { type: "compacted", id: 1, keptFrom: 5 },
+  ]);
 });
 
 function show({ keyValue, previous }: WatchEvent): string {
