@@ -59,6 +59,8 @@ function checkNumber(name: string, value: string | undefined): void {
 export function isPassedToTests(name: string): boolean {
   // The first puts colours into the output that tests compare. The second makes clients accept every certificate.
   if (name === "FORCE_COLOR" || name === "NODE_TLS_REJECT_UNAUTHORIZED") return false;
+  // If this locale is not installed, as often after a login with ssh, each Bash adds a warning to the output.
+  if (name === "LC_ALL") return false;
   if (repositoryVariable.test(name)) return false;
   return !programVariable.test(name) || testVariable.test(name);
 }

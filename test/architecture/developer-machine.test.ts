@@ -25,8 +25,8 @@ describe("the variables of a developer's shell", () => {
     expect(["HELM_KUBECONTEXT", "HELM_KUBEAPISERVER", "HELM_NAMESPACE"].filter(isPassedToTests)).toEqual([]);
   });
 
-  it("don't reach tests if they force colours or switch off the check of certificates", () => {
-    expect(["FORCE_COLOR", "NODE_TLS_REJECT_UNAUTHORIZED"].filter(isPassedToTests)).toEqual([]);
+  it("don't reach tests if they change the output of programs or switch off the check of certificates", () => {
+    expect(["FORCE_COLOR", "LC_ALL", "NODE_TLS_REJECT_UNAUTHORIZED"].filter(isPassedToTests)).toEqual([]);
   });
 
   it("don't reach tests if a hook of Git sets them: a clone in a test would overwrite the developer's index", () => {
