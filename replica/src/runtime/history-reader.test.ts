@@ -260,6 +260,19 @@ describe("the history that a backup reads while the store changes", () => {
     expect(() => read(source, source.store.revision + 1n)).toThrow("does not exist yet");
   });
 
+  it("begins only after a revision of which compaction has removed a part", () => {
+    const source = new Source(1);
+    const { store } = source;
+    for (const key of ["a", "b"]) store.put(putOf(key));
+    store.delete({ ...EVERYTHING, previous: false, expectedModRevision: undefined });
+    store.put(putOf("c"));
+    store.compact(5n, true);
+    store.compactStep({ ...BUDGET, maxRemovals: 1 });
+    expect(store.changesLeftFrom).toEqual({ main: 4, sub: 1 });
+    for (const after of [2n, 3n]) expect(() => read(source, after)).toThrow("was compacted");
+    expect(read(source, 4n)).toMatchObject([{ main: 5 }]);
+  });
+
   it("ends when the member receives a snapshot, or when its full disk needs the space of old history", () => {
     const source = new Source(1);
     while (source.store.revision < 50n) source.change();

@@ -71,6 +71,9 @@ test("a watch from the compacted revision gets its deletes without the previous 
   const later = ["6 a=1", "7 a=2 was 1"];
   // The previous values are available until the history is removed.
   expect(sentFrom(5)).toEqual([expect.anything(), "5 a deleted was old", "5 b deleted was old", ...later]);
+  // A watch also starts while compaction is in the middle of that revision.
+  store.compactStep({ maxRecords: 10, maxBytes: 1000, maxRemovals: 2 });
+  expect(sentFrom(5)).toEqual([expect.anything(), "5 a deleted", "5 b deleted was old", ...later]);
   while (store.compactStep({ maxRecords: 10, maxBytes: 1000 }));
   expect(sentFrom(5)).toEqual([expect.anything(), "5 a deleted", "5 b deleted", ...later]);
   expect(sentFrom(4)).toEqual([{ type: "compacted", id: 1, keptFrom: 5 }]);
