@@ -596,6 +596,18 @@ describe("a session", () => {
     expect(member.applier.state.sessions).toBe(0);
   });
 
+  test("that a repeated write has renewed stays open on a member that restarts, as on the others", () => {
+    const member = new TestMember();
+    member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
+    for (const timeMs of [100, 700]) {
+      member.apply(put("a", "1", request(1)), timeMs);
+      member.flush();
+    }
+    member.restart();
+    member.apply({ type: "expire", kind: "session", id: 9n }, 1100);
+    expect(member.applier.operations.due.first).toEqual({ atMs: 1700, kind: "session", id: 9n });
+  });
+
   test("that was used leaves no due time when it ends after a restart", () => {
     const member = new TestMember();
     member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
