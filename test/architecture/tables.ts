@@ -195,7 +195,14 @@ export const folders: readonly Folder[] = [
   },
   {
     name: "replica/src/rpc",
-    imports: [...boundary, ...contract, "proto/src/http2", "replica/src/backup", "replica/src/runtime"],
+    imports: [
+      ...boundary,
+      ...contract,
+      "proto/src/http2",
+      "replica/src/access/key-text.ts",
+      "replica/src/backup",
+      "replica/src/runtime",
+    ],
     types: [
       "replica/src/apply",
       "replica/src/console",

@@ -5,6 +5,7 @@ import {
   Relation,
   type TxnRequest,
 } from "@rstore/proto/rstore/v1/kv";
+import { keyText } from "../access/key-text.ts";
 import { ReplicaError, type RpcLimits } from "../runtime/replica-api.ts";
 import { limitExceeded } from "./errors.ts";
 import { changedTwice, checkPutCount } from "./txn-changes.ts";
@@ -141,7 +142,7 @@ function checkChanges(request: TxnRequest): ReplicaError | undefined {
   if (tooMany) return tooMany;
   const key = changedTwice(txn);
   if (key === undefined) return undefined;
-  const shown = JSON.stringify(Buffer.from(key, "latin1").toString());
+  const shown = JSON.stringify(keyText(Buffer.from(key, "latin1")));
   return invalidField(
     "key",
     `${shown} is a duplicate key: a transaction can put a key only once, and can't also delete it`,

@@ -150,6 +150,17 @@ describe("a transaction", () => {
     expect(lastIndex()).toBe(indexBefore);
   });
 
+  // gRPC sends an error in headers, and gRPC for Java fails with INTERNAL if they exceed 8 KiB.
+  it.each([
+    ["text", bytes("k"), '"k"'],
+    ["bytes", Uint8Array.of(0xff, 1), '"0xff01"'],
+    ["1,024 bytes", new Uint8Array(1024).fill(0xff), `"0x${"ff".repeat(63)}…"`],
+  ])("is refused with a short, readable form of a duplicate key of %s", async (_, key, shown) => {
+    const operation = { case: "put", value: { key } } as const;
+    const error = await failureOf(harness.kv.txn({ success: [{ operation }, { operation }] }));
+    expect(error.rawMessage).toContain(`key ${shown} is a duplicate key`);
+  });
+
   it("can change the same keys in both lists, because only one runs, and can delete a key twice", async () => {
     const either = txn({ success: [put("s/k")], failure: [del("s/k")] });
     const answer = await harness.kv.txn({
