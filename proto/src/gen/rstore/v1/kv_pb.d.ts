@@ -188,7 +188,7 @@ export declare type RequestId = Message<"rstore.v1.RequestId"> & {
   session: bigint;
 
   /**
-   * Chosen by the caller: at least 1, and a different number for each write of the session. A different write with a
+   * Chosen by the caller: 1 to 2^53 - 1, and a different number for each write of the session. A different write with a
    * used number is refused. Use a counter: a full session raises its floor, and refuses all numbers below it.
    *
    * @generated from field: uint64 sequence = 2;

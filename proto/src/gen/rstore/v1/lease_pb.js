@@ -83,8 +83,8 @@ export const ListLeasesResponseSchema = /*@__PURE__*/
 
 /**
  * LeaseService grants leases. A key that is attached to a lease (PutRequest.lease) is deleted when the lease ends. A
- * lease lasts at least its TTL, counted from the response to the call that granted or last renewed it. While there is
- * no leader, no time passes for leases.
+ * lease lasts at least its TTL, counted from the start of the call that granted or last renewed it. Don't count from
+ * the response, which may arrive late. While there is no leader, no time passes for leases.
  *
  * @generated from service rstore.v1.LeaseService
  */
