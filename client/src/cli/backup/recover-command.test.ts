@@ -43,6 +43,14 @@ test("members with a majority are started, not recovered", () => {
   expect(planRecovery([survivor("a", three)]).chosen.memberId).toBe("a");
 });
 
+test("for a majority that has lost all its addresses, the refusal names the folder with the newest log", () => {
+  const newest = disk("b", three, "112", 2);
+  expect(() => planRecovery([disk("a", three, "1111", 2), newest, disk("c", three, "11", 2)])).toThrow(
+    "If no member can be reached at its old peer address again, stop all replicas, and run this command with only /disks/b, which has the newest log",
+  );
+  expect(planRecovery([newest]).chosen).toBe(newest);
+});
+
 test("the only voter is started, not recovered", () => {
   expect(() => planRecovery([survivor("a", ["a"])])).toThrow(
     "/disks/a belongs to the only voter, and needs no recovery: start its replica on this folder",

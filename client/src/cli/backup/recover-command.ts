@@ -223,11 +223,15 @@ function majorityText(chosen: SurvivorReport, survivors: readonly SurvivorReport
   const voters = votersOf(chosen);
   const present = voters.length - absentVoters(chosen, survivors).length;
   const only = survivors.find(({ memberId }) => voters.length === 1 && memberId === voters[0]);
-  const advice =
-    only === undefined
-      ? `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost`
-      : `${only.dataDir} belongs to the only voter, and needs no recovery: start its replica on this folder`;
-  return `${advice}. This does not hold if a disk of the cluster was restored from an old copy`;
+  const caveat = "This does not hold if a disk of the cluster was restored from an old copy";
+  if (only !== undefined) {
+    return `${only.dataDir} belongs to the only voter, and needs no recovery: start its replica on this folder. ${caveat}`;
+  }
+  return [
+    `${present} of ${voters.length} voters are here, which is a majority: start their replicas, and nothing is lost`,
+    caveat,
+    `If no member can be reached at its old peer address again, stop all replicas, and run this command with only ${chosen.dataDir}, which has the newest log`,
+  ].join(". ");
 }
 
 /** The text does not say which disk was restored: a restored disk can have the higher term or the longer log. */
