@@ -56,7 +56,7 @@ export const peerMessages = defineMessages({
     meaning:
       "A stream of a member was refused at its start: see *Who may vote and decide* in ARCHITECTURE.md.",
     action:
-      "not-ready: none, it is temporary. already-running: a copy of that member's data directory was started; stop the refused process, even if it is the original, and keep the one that the message names. stale-disk: an old copy of a volume was restored; remove that member and add an empty one. unsupported-version: run the member with the rstore version of the others. wrong-member: none while a replica on an empty disk replaces the member that had its address, and for half a minute afterwards. Otherwise, and for the others: correct the address, which belongs to another cluster or member.",
+      "not-ready: none, it is temporary. already-running: a copy of that member's data directory was started; stop the refused process, even if it is the original, and keep the one that the message names. stale-disk: an old copy of a volume was restored; remove that member and add an empty one. unsupported-version: run the member with the rstore version of the others. wrong-member: none while a replica on an empty disk replaces the member that had its address, and for half a minute afterwards. None either while a member is down that shares its machine or NAT address, and its port, with another one: a member is also sought at the IP address that its calls came from. Otherwise, and for the others: correct the address, which belongs to another cluster or member.",
   },
   "peer.refuses": {
     level: "warn",

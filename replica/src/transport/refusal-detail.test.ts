@@ -17,5 +17,7 @@ test("a replica that reaches itself at the address of another member names the s
   expect(refusalDetail(refusal, 6n)).toMatch(/leads to this replica itself: .*check --peer-advertise/);
   // A replica on an empty disk dials its predecessor, which has the same address.
   expect(refusalDetail(refusal, 6n)).toContain("normal if this replica replaces that member");
+  // A member that is down is also dialled at the IP address that its calls came from.
+  expect(refusalDetail(refusal, 6n)).toContain("is down and has the same machine and port");
   expect(refusalDetail(refusal, 1n)).toBe("member 0000000000000006 has the address now");
 });

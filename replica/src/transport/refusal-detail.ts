@@ -9,7 +9,7 @@ export function refusalDetail(refusal: PeerRefusal, caller: MemberId): string {
       return `the refusing member belongs to cluster ${formatId(refusal.clusterId)}`;
     case "wrong-member":
       return refusal.memberId === caller
-        ? "the address of another member leads to this replica itself: that is normal if this replica replaces that member; otherwise check --peer-advertise of both"
+        ? "the address of another member leads to this replica itself: that is normal if this replica replaces that member, or if that member is down and has the same machine and port; otherwise check --peer-advertise of both"
         : `member ${formatId(refusal.memberId)} has the address now`;
     case "removed":
       return `the refused member was removed by the configuration at index ${refusal.index}`;
