@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { createActWorld } from "../../../testing/fake-act-world.ts";
 import { inputFromScenario } from "../../../testing/scenario.ts";
+import type { CustomObject } from "../../kube/kube-client.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from "../../kube/objects.ts";
 import type { StepEvent } from "./act-context.ts";
 import { growVolume, renewStatefulSet } from "./grow-volume.ts";
@@ -10,9 +11,9 @@ const late = "2026-01-02T09:30:00Z";
 
 /**
  * The StatefulSet was made for 4Gi. The first `restarted` pods have had the requested restart, and those in `missing` slots
- * don't exist.
+ * don't exist. Only slot 2 has a claim.
  */
-async function renew(restarted: number, missing: readonly number[] = []): Promise<boolean> {
+async function worldOfRenewal(restarted: number, missing: readonly number[] = []) {
   const { context, client, set } = await createActWorld(inputFromScenario({}));
   const { template } = context.wanted;
   const metadata = { ...template.metadata, annotations: { [restartAnnotation]: late } };
@@ -20,10 +21,17 @@ async function renew(restarted: number, missing: readonly number[] = []): Promis
   const spec = { ...set().spec!, template: { ...template, metadata }, volumeClaimTemplates };
   const statefulSet = await client.apply<V1StatefulSet>({ ...set(), spec });
   const pods = [0, 1, 2].map((slot): V1Pod => (slot < restarted ? { metadata } : template));
+  const created = await client.create(context.objects.resource as unknown as CustomObject);
   const resource = { ...context.objects.resource, status: { ignoredRestart: "" } };
   const present = [...pods.entries()].filter(([slot]) => !missing.includes(slot));
   const objects = { ...context.objects, resource, statefulSet, pods: new Map(present) };
-  return renewStatefulSet({ ...context, objects });
+  const store = { ...context.store, uid: created.metadata!.uid! };
+  const annotationsOfStore = () => client.objects.get("ReplicatedStore shop/demo")?.metadata?.annotations;
+  return { context: { ...context, store, objects }, annotationsOfStore };
+}
+
+async function renew(restarted: number, missing: readonly number[] = []): Promise<boolean> {
+  return renewStatefulSet((await worldOfRenewal(restarted, missing)).context);
 }
 
 it("the StatefulSet is made anew for larger volumes when every pod has had the requested restart", async () => {
@@ -36,6 +44,32 @@ it("the StatefulSet is made anew for another size although pods are missing whos
   expect(await renew(3, [0, 1])).toBe(true);
   // Slot 2 has a claim: its pod only has to be created.
   expect(await renew(3, [2])).toBe(false);
+});
+
+it("a corrected size does not wait for a pod that the StatefulSet can't create after a refused claim", async () => {
+  expect(await renew(3, [0, 2])).toBe(true);
+});
+
+it("a corrected size does not wait for a rolling change, which waits for the slot of the refused claim", async () => {
+  const { context, annotationsOfStore } = await worldOfRenewal(3, [1]);
+  expect(await renewStatefulSet({ ...context, wanted: { ...context.wanted, hash: "newer" } })).toBe(true);
+  expect(annotationsOfStore()).toBeUndefined();
+});
+
+it.each([
+  ["Pending", true],
+  ["Bound", false],
+])("with a claim that is %s, a corrected size goes before a rolling change: %s", async (phase, isRenewed) => {
+  const { context } = await worldOfRenewal(3);
+  const objects = { ...context.objects, claims: new Map([[2, { status: { phase } }]]) };
+  const wanted = { ...context.wanted, hash: "newer" };
+  expect(await renewStatefulSet({ ...context, objects, wanted })).toBe(isRenewed);
+});
+
+it("an unfinished restart outlives the StatefulSet on which it was requested", async () => {
+  const { context, annotationsOfStore } = await worldOfRenewal(0, [1]);
+  expect(await renewStatefulSet(context)).toBe(true);
+  expect(annotationsOfStore()).toEqual({ [restartAnnotation]: late });
 });
 
 /** The Events of a renewal after `kubectl set env` has added these variables. */

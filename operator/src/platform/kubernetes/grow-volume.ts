@@ -6,7 +6,7 @@ import type { ActContext } from "./act-context.ts";
 import { claimRef, names, templateHashLabel } from "./names.ts";
 import { isMadeForOtherSize } from "./new-volume-size.ts";
 import { holdPods, isBeingRecreated } from "./pod-owners.ts";
-import { isRestartDue } from "./restart-request.ts";
+import { isRestartDue, restartAnnotation, restartRequest } from "./restart-request.ts";
 import { conditionOf } from "./volume-growth.ts";
 
 /** Requests the wanted size of the volume that is next. */
@@ -35,8 +35,9 @@ export async function growVolume(context: ActContext): Promise<void> {
 
 /**
  * Whether the StatefulSet has to be recreated for another size of new volumes, a field that Kubernetes never changes.
- * False while a pod is out of date or missing from its volume: without a StatefulSet, nothing would replace it. A missing
- * pod without a claim does not prevent it, because Kubernetes may refuse the claim for the very size that was corrected.
+ * False while a pod is out of date or missing from its volume: without a StatefulSet, nothing would replace it. But a slot
+ * may lack a volume because of the very size that was corrected. The other pods can't be awaited then: a rolling change
+ * waits for that slot, and after a refused claim the StatefulSet may create no pod in a higher slot.
  */
 export function isRenewalDue({
   store,
@@ -50,9 +51,12 @@ export function isRenewalDue({
     pod.metadata?.labels?.[templateHashLabel] === wanted.hash &&
     // A restart may have been requested on the StatefulSet alone.
     !isRestartDue(objects, pod);
-  const isUnmade = (slot: number): boolean => !objects.pods.has(slot) && !objects.claims.has(slot);
+  const lacksVolume = (slot: number): boolean => {
+    const claim = objects.claims.get(slot);
+    return claim === undefined ? !objects.pods.has(slot) : claim.status?.phase === "Pending";
+  };
   const slots = Array.from({ length: objects.statefulSet?.spec?.replicas ?? 0 }, (_, slot) => slot);
-  return slots.every((slot) => isUnmade(slot) || isCurrent(objects.pods.get(slot)));
+  return slots.some(lacksVolume) || slots.every((slot) => isCurrent(objects.pods.get(slot)));
 }
 
 /** Reports the recreation of the StatefulSet. Until it has ended, new volumes don't get the size in the spec. */
@@ -67,6 +71,7 @@ export function findRenewal(parts: Pick<ActContext, "store" | "objects" | "wante
 export async function renewStatefulSet(context: ActContext): Promise<boolean> {
   if (!isRenewalDue(context)) return false;
   const { client, store, objects } = context;
+  await keepRestartRequest(context);
   await holdPods(context);
   context.assertMayAct();
   const name = names.statefulSet(store);
@@ -75,6 +80,16 @@ export async function renewStatefulSet(context: ActContext): Promise<boolean> {
   await client.delete(ref, { uid, resourceVersion }, { orphans: true });
   await reportLostVariables(context);
   return true;
+}
+
+/** Copies an unfinished `kubectl rollout restart` to the resource, since the StatefulSet has the only record of it. */
+async function keepRestartRequest({ client, store, objects, assertMayAct }: ActContext): Promise<void> {
+  if (![...objects.pods.values()].some((pod) => isRestartDue(objects, pod))) return;
+  assertMayAct();
+  const { apiVersion, kind } = objects.resource;
+  const { namespace, name, uid } = store;
+  const annotations = { [restartAnnotation]: restartRequest(objects) };
+  await client.mergePatch({ apiVersion, kind, namespace, name }, { metadata: { uid, annotations } });
 }
 
 /**
