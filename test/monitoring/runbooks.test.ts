@@ -8,6 +8,7 @@ import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { readmeText } from "../../client/src/cli/debug/readme-text.ts";
 import { shippedQueries } from "./panel-queries.ts";
+import { guideConfigs } from "./scrape-configs.ts";
 
 const docs = new URL("../../docs/", import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, docs), "utf8");
@@ -155,6 +156,15 @@ describe.each(["install", "standalone"])("the configuration of Prometheus in %s.
     for (const { relabel_configs = [] } of jobs)
       expect(relabel_configs).toContainEqual(expect.objectContaining({ target_label: "pod" }));
   });
+});
+
+it("the configuration of Prometheus in install.md drops ended pods of the operator, as a PodMonitor does", () => {
+  const source_labels = ["__meta_kubernetes_pod_phase"];
+  const dropped = { source_labels, regex: "Failed|Succeeded", action: "drop" };
+  const relabel_configs = expect.arrayContaining([dropped]);
+  expect(guideConfigs("")).toContainEqual(
+    expect.objectContaining({ job_name: "rstore-operator", relabel_configs }),
+  );
 });
 
 describe("alerts, dashboards and documents", () => {
