@@ -3,6 +3,7 @@ import { KubeError } from "../../kube/kube-error.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1PodTemplateSpec } from "../../kube/objects.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import type { ActContext } from "./act-context.ts";
+import { isTlsOnlyInTemplate } from "./member-tls.ts";
 import { claimRef, names, templateHashLabel } from "./names.ts";
 import { isMadeForOtherSize } from "./new-volume-size.ts";
 import { holdPods, isBeingRecreated } from "./pod-owners.ts";
@@ -56,7 +57,9 @@ export function isRenewalDue({
     return claim === undefined ? !objects.pods.has(slot) : claim.status?.phase === "Pending";
   };
   const slots = Array.from({ length: objects.statefulSet?.spec?.replicas ?? 0 }, (_, slot) => slot);
-  return slots.some(lacksVolume) || slots.every((slot) => isCurrent(objects.pods.get(slot)));
+  if (!slots.some(lacksVolume)) return slots.every((slot) => isCurrent(objects.pods.get(slot)));
+  // A store without any volume is new, and gets the defaults of its present spec.
+  return slots.every(lacksVolume) || !isTlsOnlyInTemplate(store, objects);
 }
 
 /** Reports the recreation of the StatefulSet. Until it has ended, new volumes don't get the size in the spec. */
