@@ -1,11 +1,17 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { AccessChange } from "@rstore/replica/internal/apply/access-change";
 import type { AccessState } from "@rstore/replica/internal/apply/access-state";
+import { decodeMemberRecords } from "@rstore/replica/internal/apply/member-records";
 import { GuardedReplica } from "@rstore/replica/internal/guard/guarded-replica";
 import { Identities } from "@rstore/replica/internal/guard/identities";
 import { replicaOf } from "@rstore/replica/internal/rpc/member-harness";
 import { openLoneMember, soon } from "@rstore/replica/internal/runtime/lone-member-harness";
 import type { Replica } from "@rstore/replica/internal/runtime/replica";
-import { expect, it, onTestFinished } from "vitest";
+import type { ReadOptions } from "@rstore/replica/internal/runtime/replica-api";
+import { StateMachine } from "@rstore/replica/internal/runtime/state-machine";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 
 const put = { type: "put", key: Buffer.from("a"), value: Buffer.from("1"), lease: 0n } as const;
@@ -40,6 +46,59 @@ it("a write that was under way when access control was switched on is judged by 
   await enabled;
   const denied = { type: "refused", refusal: { reason: "permission-denied" } };
   expect(await Promise.all(writes)).toMatchObject([[{ type: "put" }], [denied]]);
+});
+
+it("a new member serves no keys from its own state before it has applied its addition", async () => {
+  const lone = await openLoneMember();
+  onTestFinished(() => lone.close());
+  const api = new GuardedReplica(replicaOf(lone), identitiesOf("alice"));
+  const read = (consistency: ReadOptions["consistency"]) =>
+    api.read({ consistency, minRevision: 0n, deadlineMs: soon() }, () => "served");
+  const watch = async () => (await api.watch({ targets: [], progressIntervalMs: undefined }, {})).close();
+  await read("linearizable");
+
+  // The member replays entries from before its addition. A later one may switch access control on.
+  const { members } = lone.member.machine.applier;
+  const others = members.records.map((record) => ({ ...record, id: record.id ^ 1n }));
+  const replaying = vi.spyOn(members, "records", "get").mockReturnValue(others);
+  await expect(read("serializable")).rejects.toMatchObject({ reason: "not-ready" });
+  await expect(watch()).rejects.toMatchObject({ reason: "not-ready" });
+  expect(await read("linearizable")).toBe("served");
+
+  replaying.mockRestore();
+  expect(await read("serializable")).toBe("served");
+  await watch();
+});
+
+it("a member that has lost its store serves no keys from its own state before it has replayed its log", async () => {
+  const path = mkdtempSync(join(tmpdir(), "rstore-replay-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  const before = await openLoneMember({ path });
+  const write = () => replicaOf(before).write([operation], { deadlineMs: soon(), forward: true });
+  // The second write makes the commit index of the first one durable.
+  await write();
+  await write();
+  const { configuration } = before.member.machine.applier.members;
+  await before.close();
+  rmSync(join(path, "store"), { recursive: true });
+
+  const isPaused = vi.spyOn(StateMachine.prototype, "canApply").mockReturnValue(false);
+  onTestFinished(() => isPaused.mockRestore());
+  const lone = await openLoneMember({ path });
+  onTestFinished(() => lone.close());
+  const { members } = lone.member.machine.applier;
+  // The member has come past its own addition, which is the first entry.
+  vi.spyOn(members, "records", "get").mockReturnValue(
+    decodeMemberRecords(configuration!.configuration.context),
+  );
+  const api = new GuardedReplica(replicaOf(lone), identitiesOf("alice"));
+  const read = (consistency: ReadOptions["consistency"]) =>
+    api.read({ consistency, minRevision: 0n, deadlineMs: soon() }, () => "served");
+  await expect(read("serializable")).rejects.toMatchObject({ reason: "not-ready" });
+
+  isPaused.mockRestore();
+  await read("linearizable");
+  expect(await read("serializable")).toBe("served");
 });
 
 it("a member that has not applied a new right yet permits the write that needs it", async () => {

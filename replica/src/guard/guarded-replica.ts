@@ -1,7 +1,7 @@
 import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
-import { permissionDenied, usersMissing } from "../runtime/access-errors.ts";
+import { permissionDenied, rulesNotReplayed, usersMissing } from "../runtime/access-errors.ts";
 import { noLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
@@ -181,9 +181,15 @@ export class GuardedReplica implements ReplicaApi {
 
   read<T>(options: ReadOptions, now: (state: StateReads) => T | Promise<T>): Promise<T> {
     // Access control may have been switched on while the read waited.
-    return this.#replica.read(options, () =>
-      this.#isOpen ? now(this.#anonymous) : this.#readAs(options.requests, now),
-    );
+    return this.#replica.read(options, () => {
+      if (options.consistency === "serializable") this.#refuseWhileReplaying();
+      return this.#isOpen ? now(this.#anonymous) : this.#readAs(options.requests, now);
+    });
+  }
+
+  /** The rules of a replayed state may be from before access control was switched on, or before a right was revoked. */
+  #refuseWhileReplaying(): void {
+    if (this.#replica.isReplaying) throw rulesNotReplayed();
   }
 
   async #readAs<T>(requests: Requests, now: (state: StateReads) => T | Promise<T>): Promise<T> {
@@ -216,6 +222,7 @@ export class GuardedReplica implements ReplicaApi {
     wanted: WatchRequest,
     { requests }: Pick<CallOptions, "requests">,
   ): Promise<WatchStream<Note>> {
+    this.#refuseWhileReplaying();
     const caller = await this.#callerOrError(requests);
     const known = caller instanceof ReplicaError ? undefined : caller;
     const options = { rules: () => this.#rules, caller, noted: this.#noted(requests, known) };

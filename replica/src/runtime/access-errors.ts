@@ -19,6 +19,12 @@ export function loginTooNew(): ReplicaError {
   return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
 }
 
+export function rulesNotReplayed(): ReplicaError {
+  const message =
+    "this member is new or rebuilds its data, and does not know yet who may read keys: ask another one, or wait";
+  return new ReplicaError("not-ready", message, { outcome: "not-applied" });
+}
+
 /** A token of a service account was refused. Unlike `loginEnded`, it doesn't advise a login. */
 export function tokenRefused(why: string): ReplicaError {
   return new ReplicaError("unauthenticated", `the token is not accepted: ${why}`, {

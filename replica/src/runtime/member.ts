@@ -171,10 +171,18 @@ export class Member {
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,
       logLastIndex: directory.log.lastIndex(),
+      logCommitIndex: directory.log.initialState().hardState.commit,
       // A leader gets no later hash from another member, so it compares those of its predecessors.
       comparedFromTerm: () => (this.node.role === "leader" ? 0n : this.node.term),
       flushed: () => this.loop.schedule(),
     });
+  }
+
+  /** Whether the state is from before this member was added, or before it lost its store. */
+  get isReplaying(): boolean {
+    if (this.machine.isRebuilding) return true;
+    const { members } = this.machine.applier;
+    return !members.records.some(({ id }) => id === this.id) && members.removedIndex(this.id) === undefined;
   }
 
   /** Whether the cluster supports transactions, leases and sessions. */
