@@ -187,6 +187,11 @@ test("the error for a connection that breaks names TLS only if etcd has never an
   await expect(client.recover(broken, 0)).rejects.toThrow(/\(0x8\)$/);
 });
 
+test("the error for an unknown host says that SRV records are not read", async () => {
+  const unknown = new ConnectError("getaddrinfo ENOTFOUND etcd.example", Code.Unavailable);
+  await expect(clientOf("etcd.example").recover(unknown, 0)).rejects.toThrow("SRV records");
+});
+
 test("calls that fail together continue at the next endpoint", async () => {
   const read = readerOf([await closedUrl(), await new Member().start()].join());
   await expect(Promise.all([read(), read()])).resolves.toHaveLength(2);

@@ -367,6 +367,7 @@ const addressAdvice = (url: string): Advice => [
       ? ": it may refuse the client certificate, such as a revoked one: see the log of the etcd. Otherwise check that the port serves gRPC"
       : ": if it expects TLS, give its address with https://. Otherwise check that the port serves gRPC",
   ],
+  [/ENOTFOUND/, ": give the host of a member, as in `etcdctl member list`. SRV records are not read"],
   [/before secure TLS connection/, ": if it does not use TLS, give its address with http://"],
   [/^(Protocol error|HTTP 404)$/, ": give the port for its clients that serves gRPC, usually 2379"],
 ];
