@@ -6,7 +6,6 @@ import type { V1PersistentVolumeClaim, V1Pod, V1StatefulSet } from "../../kube/o
 import type { StepEvent } from "./act-context.ts";
 import { growVolume, isRenewalDue, renewStatefulSet } from "./grow-volume.ts";
 import { restartAnnotation } from "./restart-request.ts";
-import { tlsVariables } from "./tls-mode.ts";
 
 const late = "2026-01-02T09:30:00Z";
 
@@ -67,31 +66,11 @@ it.each([
   expect(await renewStatefulSet({ ...context, objects, wanted })).toBe(isRenewed);
 });
 
-it.each([
-  ["no pod and no spec.tls.members", { missing: [0, 1, 2] }, false],
-  ["no pod, but spec.tls.members", { missing: [0, 1, 2], members: "Required" }, true],
-  ["a pod with TLS", { missing: [0, 1] }, true],
-  ["no pod and no volume", { missing: [0, 1, 2], isNew: true }, true],
-] as const)(
-  "a corrected size keeps the TLS of a store with spec.image. With %s, it is due: %s",
-  async (_, given, isDue) => {
-    const { context } = await worldOfRenewal(0, given.missing);
-    const { store, objects } = context;
-    const withTls = {
-      spec: { containers: [{ name: "replica", env: [{ name: tlsVariables.members, value: "required" }] }] },
-    };
-    const tls = { ...store.spec.tls, members: "members" in given ? given.members : undefined };
-    const statefulSet = { ...objects.statefulSet, spec: { ...objects.statefulSet.spec!, template: withTls } };
-    const pods = new Map([...objects.pods.keys()].map((slot) => [slot, withTls]));
-    const claims = "isNew" in given ? new Map() : objects.claims;
-    const parts = {
-      ...context,
-      store: { ...store, spec: { ...store.spec, image: "example.com/rstore-replica:0.2.0", tls } },
-      objects: { ...objects, statefulSet, pods, claims },
-    };
-    expect(isRenewalDue(parts)).toBe(isDue);
-  },
-);
+it("a store with data keeps its StatefulSet while no pod records its quota and its TLS", async () => {
+  const { context } = await worldOfRenewal(0, [0, 1, 2]);
+  expect(isRenewalDue(context)).toBe(false);
+  expect(isRenewalDue({ ...context, objects: { ...context.objects, claims: new Map() } })).toBe(true);
+});
 
 it("an unfinished restart outlives the StatefulSet on which it was requested", async () => {
   const { context, annotationsOfStore } = await worldOfRenewal(0, [1]);

@@ -3,10 +3,9 @@ import { KubeError } from "../../kube/kube-error.ts";
 import type { V1PersistentVolumeClaim, V1Pod, V1PodTemplateSpec } from "../../kube/objects.ts";
 import type { Finding } from "../../plan/outcome.ts";
 import type { ActContext } from "./act-context.ts";
-import { isTlsOnlyInTemplate } from "./member-tls.ts";
 import { claimRef, names, templateHashLabel } from "./names.ts";
 import { isMadeForOtherSize } from "./new-volume-size.ts";
-import { holdPods, isBeingRecreated } from "./pod-owners.ts";
+import { holdPods, isBeingRecreated, slotsInUse } from "./pod-owners.ts";
 import { isRestartDue, restartAnnotation, restartRequest } from "./restart-request.ts";
 import { conditionOf } from "./volume-growth.ts";
 
@@ -58,8 +57,8 @@ export function isRenewalDue({
   };
   const slots = Array.from({ length: objects.statefulSet?.spec?.replicas ?? 0 }, (_, slot) => slot);
   if (!slots.some(lacksVolume)) return slots.every((slot) => isCurrent(objects.pods.get(slot)));
-  // A store without any volume is new, and gets the defaults of its present spec.
-  return slots.every(lacksVolume) || !isTlsOnlyInTemplate(store, objects);
+  // Without the StatefulSet, only pods record the quota and the TLS that the store has by default. A new store needs neither.
+  return slotsInUse(objects) > 0 || slots.every(lacksVolume);
 }
 
 /** Reports the recreation of the StatefulSet. Until it has ended, new volumes don't get the size in the spec. */

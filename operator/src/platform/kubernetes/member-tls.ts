@@ -19,15 +19,6 @@ function wantedMemberTls({ spec }: Pick<Store, "spec">, { statefulSet, pods }: R
   return isSecure ? "Required" : "Disabled";
 }
 
-/** Whether only the StatefulSet records that members use TLS, so that a new one would switch it off. */
-export function isTlsOnlyInTemplate(store: Pick<Store, "spec">, { statefulSet, pods }: Running): boolean {
-  const staying = new Map([...pods].filter(([, { metadata }]) => metadata?.deletionTimestamp === undefined));
-  return (
-    wantedMemberTls(store, { statefulSet, pods }) === "Required" &&
-    wantedMemberTls(store, { statefulSet: undefined, pods: staying }) === "Disabled"
-  );
-}
-
 /**
  * The next setting on the way to what the spec asks for. Members without TLS and members that require it can't connect,
  * so a running store passes through `optional`. TLS is required only when every pod has shown that it speaks it.
