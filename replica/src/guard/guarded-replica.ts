@@ -1,7 +1,7 @@
 import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
-import { permissionDenied, rulesNotReplayed, usersMissing } from "../runtime/access-errors.ts";
+import { permissionDenied, stillReplaying, usersMissing } from "../runtime/access-errors.ts";
 import { noLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
@@ -189,7 +189,7 @@ export class GuardedReplica implements ReplicaApi {
 
   /** The rules of a replayed state may be from before access control was switched on, or before a right was revoked. */
   #refuseWhileReplaying(): void {
-    if (this.#replica.isReplaying) throw rulesNotReplayed();
+    if (this.#replica.isReplaying) throw stillReplaying();
   }
 
   async #readAs<T>(requests: Requests, now: (state: StateReads) => T | Promise<T>): Promise<T> {

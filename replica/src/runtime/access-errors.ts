@@ -19,9 +19,9 @@ export function loginTooNew(): ReplicaError {
   return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
 }
 
-export function rulesNotReplayed(): ReplicaError {
+export function stillReplaying(): ReplicaError {
   const message =
-    "this member is new or rebuilds its data, and does not know yet who may read keys: ask another one, or wait";
+    "this member is new or rebuilds its data, and has not caught up: ask another one, or wait until it is ready";
   return new ReplicaError("not-ready", message, { outcome: "not-applied" });
 }
 

@@ -31,6 +31,7 @@ import { Proposals } from "./proposals.ts";
 import { RaftLoop, type RaftLoopEffects } from "./raft-loop.ts";
 import { raftOptions, sleepMaxTicks } from "./raft-options.ts";
 import { type LeaderContact, Readiness } from "./readiness.ts";
+import { Replay } from "./replay.ts";
 import { type MemberRecord, type ReadOptions, ReplicaError } from "./replica-api.ts";
 import { canFailOver } from "./request-context.ts";
 import { RequestStages } from "./request-stages.ts";
@@ -51,6 +52,7 @@ export class Member {
   readonly writes: WritePath;
   readonly reads: LinearizableReads;
   readonly readiness: Readiness;
+  readonly replay: Replay;
   readonly watches: WatchDesk;
   readonly snapshots: MemberSnapshots;
   readonly history: HistoryCheck;
@@ -75,6 +77,7 @@ export class Member {
     this.id = directory.identity.memberId;
     this.clusterId = directory.identity.clusterId ?? 0n;
     this.machine = this.#createMachine();
+    this.replay = new Replay(directory, this.machine);
     this.snapshots = new MemberSnapshots(parts, this);
     const options = raftOptions(this.id, parts);
     this.node = new RawNode(options, this.snapshots.sender.logForCore());
@@ -171,18 +174,10 @@ export class Member {
       slowFlushMs: config.slowFlushMs,
       clusterId: this.clusterId,
       logLastIndex: directory.log.lastIndex(),
-      logCommitIndex: directory.log.initialState().hardState.commit,
       // A leader gets no later hash from another member, so it compares those of its predecessors.
       comparedFromTerm: () => (this.node.role === "leader" ? 0n : this.node.term),
       flushed: () => this.loop.schedule(),
     });
-  }
-
-  /** Whether the state is from before this member was added, or before it lost its store. */
-  get isReplaying(): boolean {
-    if (this.machine.isRebuilding) return true;
-    const { members } = this.machine.applier;
-    return !members.records.some(({ id }) => id === this.id) && members.removedIndex(this.id) === undefined;
   }
 
   /** Whether the cluster supports transactions, leases and sessions. */

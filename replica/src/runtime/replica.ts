@@ -306,9 +306,8 @@ export class Replica implements ReplicaApi, StateReads {
     return this.#lifecycle.member?.machine.applier.operations.access;
   }
 
-  /** Whether the state is from before the member was added, or before it lost its store. False without a member. */
   get isReplaying(): boolean {
-    return this.#lifecycle.member?.isReplaying === true;
+    return this.#lifecycle.member?.replay.isUnderWay === true;
   }
 
   get access(): AccessReads {

@@ -27,8 +27,6 @@ interface StateMachineParts {
   readonly clusterId: bigint;
   /** The last index of the log at the start. */
   readonly logLastIndex: bigint;
-  /** The commit index of the log at the start. */
-  readonly logCommitIndex?: bigint;
   /** The lowest term whose state hashes are compared. */
   readonly comparedFromTerm?: () => bigint;
   readonly failed: (error: unknown) => void;
@@ -47,8 +45,6 @@ export class StateMachine {
   readonly #parts: StateMachineParts;
   /** In bytes of the overlay, while the member catches up. */
   readonly #budget: FlushBudget;
-  /** A store that was empty at the start is rebuilt when it has applied this index. 0 for other stores. */
-  readonly #rebuiltIndex: bigint;
   #applier: Applier;
   #flushing: Promise<void> | undefined;
   #dirtySinceMs: number | undefined;
@@ -68,7 +64,6 @@ export class StateMachine {
       totalMs: flushMaxMs,
     });
     this.#applier = this.#load();
-    this.#rebuiltIndex = this.appliedIndex === 0n ? (parts.logCommitIndex ?? 0n) : 0n;
   }
 
   #load(): Applier {
@@ -105,11 +100,6 @@ export class StateMachine {
 
   get appliedIndex(): bigint {
     return this.#applier.appliedIndex;
-  }
-
-  /** Whether the store was empty at the start, and still lacks entries that were committed then. */
-  get isRebuilding(): boolean {
-    return this.appliedIndex < this.#rebuiltIndex;
   }
 
   get isWithinEntry(): boolean {
