@@ -135,8 +135,8 @@ function isDamaged({ facts }: AttemptError): boolean {
 }
 
 /**
- * The caller gets the error with the highest weight. From high to low: a missing majority, a damaged store, a failure of a
- * configured endpoint, a failure of a discovered endpoint.
+ * Ranks the errors of failed attempts, because only the highest is reported. The order from high to low is: no majority,
+ * a damaged store, an error from a configured endpoint, an error from a discovered endpoint.
  */
 function weightOf(error: AttemptError, { configured }: Endpoint): number {
   if (error.reason === "no-leader" || error.reason === "deadline-exceeded") return 3;

@@ -48,7 +48,7 @@ it("a write that was under way when access control was switched on is judged by 
   expect(await Promise.all(writes)).toMatchObject([[{ type: "put" }], [denied]]);
 });
 
-it("a new member serves no keys from its own state before it has applied its addition", async () => {
+it("a new member refuses serializable reads and watches until it has applied the entry that added it", async () => {
   const lone = await openLoneMember();
   onTestFinished(() => lone.close());
   const api = new GuardedReplica(replicaOf(lone), identitiesOf("alice"));
@@ -70,12 +70,12 @@ it("a new member serves no keys from its own state before it has applied its add
   await watch();
 });
 
-it("a member that has lost its store serves no keys from its own state before it has replayed its log", async () => {
+it("a member that has lost its store refuses serializable reads until it has replayed its log", async () => {
   const path = mkdtempSync(join(tmpdir(), "rstore-replay-"));
   onTestFinished(() => rmSync(path, { recursive: true, force: true }));
   const before = await openLoneMember({ path });
   const write = () => replicaOf(before).write([operation], { deadlineMs: soon(), forward: true });
-  // The second write makes the commit index of the first one durable.
+  // The commit index reaches the disk only with the next write, so two writes are needed.
   await write();
   await write();
   const { configuration } = before.member.machine.applier.members;
@@ -87,7 +87,7 @@ it("a member that has lost its store serves no keys from its own state before it
   const lone = await openLoneMember({ path });
   onTestFinished(() => lone.close());
   const { members } = lone.member.machine.applier;
-  // The member has come past its own addition, which is the first entry.
+  // Pretends that the entry that added the member is applied, so that only the lost store causes the refusal.
   vi.spyOn(members, "records", "get").mockReturnValue(
     decodeMemberRecords(configuration!.configuration.context),
   );

@@ -158,7 +158,7 @@ describe.each(["install", "standalone"])("the configuration of Prometheus in %s.
   });
 });
 
-it("the configuration of Prometheus in install.md drops ended pods of the operator, as a PodMonitor does", () => {
+it("the scrape configuration in install.md skips operator pods in the phases Failed and Succeeded", () => {
   const source_labels = ["__meta_kubernetes_pod_phase"];
   const dropped = { source_labels, regex: "Failed|Succeeded", action: "drop" };
   const relabel_configs = expect.arrayContaining([dropped]);

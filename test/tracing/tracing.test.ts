@@ -43,7 +43,7 @@ function clientOf(replica: ReplicaProcess): Client {
 
 /**
  * Waits for the newest trace of a put with this result, until it has a span for each of these names, and the parent of
- * each span. A parent ends after its children, so it can be in a later export. Its name may be there already.
+ * each span. Names alone are not enough, because the client's span of a request has the same name as the replica's.
  */
 async function traceOf(end: "ok" | "failed", names: readonly string[]): Promise<readonly ReceivedSpan[]> {
   return eventually(`a trace of a put that ${end}, with ${names.join(", ")}`, () => {

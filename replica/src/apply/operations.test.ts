@@ -596,7 +596,7 @@ describe("a session", () => {
     expect(member.applier.state.sessions).toBe(0);
   });
 
-  test("that a repeated write has renewed stays open on a member that restarts, as on the others", () => {
+  test("is renewed by a repeated write, and keeps the new deadline after a restart", () => {
     const member = new TestMember();
     member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
     for (const timeMs of [100, 700]) {

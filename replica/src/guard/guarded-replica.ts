@@ -187,7 +187,7 @@ export class GuardedReplica implements ReplicaApi {
     });
   }
 
-  /** The rules of a replayed state may be from before access control was switched on, or before a right was revoked. */
+  /** A later entry of the log may switch access control on, or revoke a right. */
   #refuseWhileReplaying(): void {
     if (this.#replica.isReplaying) throw stillReplaying();
   }

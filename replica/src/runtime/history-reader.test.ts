@@ -260,7 +260,7 @@ describe("the history that a backup reads while the store changes", () => {
     expect(() => read(source, source.store.revision + 1n)).toThrow("does not exist yet");
   });
 
-  it("begins only after a revision of which compaction has removed a part", () => {
+  it("is refused if compaction has removed a part of the first revision that it needs", () => {
     const source = new Source(1);
     const { store } = source;
     for (const key of ["a", "b"]) store.put(putOf(key));

@@ -8,7 +8,7 @@ test.each([
   ["was fetched from a peer that is behind", "needsSnapshot", 5n, true],
   ["only lacks the last entries", "ready", 5n, false],
 ])(
-  "a member whose store %s: whether it replays until its commit index",
+  "only a lost store counts as replaying until the commit index is applied: the store %s",
   (_, kind, appliedIndex, isReplayed) => {
     const log = { initialState: () => ({ hardState: { commit: 9n } }) };
     const directory = { identity: { memberId: 1n }, start: { kind }, log };

@@ -4,22 +4,25 @@ import type { StateMachine } from "./state-machine.ts";
 
 type Machine = Pick<StateMachine, "appliedIndex" | "applier">;
 
-/** Whether a member passes through old states, whose rules of access may have ended long ago. */
+/** Detects that a member is applying old log entries. Its users and rights may be long outdated during that time. */
 export class Replay {
   readonly #id: MemberId;
   readonly #machine: Machine;
-  /** The commit index at the start, if the store was lost. Otherwise 0, so that a member on a full disk serves what it has. */
+  /**
+   * The index up to which a lost store must be rebuilt: the commit index at the start. It is 0 after an ordinary restart,
+   * because a member that can't apply entries on a full disk must still serve serializable reads.
+   */
   readonly #rebuiltIndex: bigint;
 
   constructor({ identity, start, log }: Pick<DataDirectory, "identity" | "start" | "log">, machine: Machine) {
     this.#id = identity.memberId;
     this.#machine = machine;
-    // A store that was fetched from a peer can be older than the lost one.
+    // A peer's snapshot that replaces a lost store may end before this member's commit index.
     const wasLost = machine.appliedIndex === 0n || start.kind === "needsSnapshot";
     this.#rebuiltIndex = wasLost ? log.initialState().hardState.commit : 0n;
   }
 
-  /** Whether the state is from before this member was added, or before it lost its store. */
+  /** True until the member has applied the entry that added it to the cluster, and has rebuilt a lost store. */
   get isUnderWay(): boolean {
     const { appliedIndex, applier } = this.#machine;
     if (appliedIndex < this.#rebuiltIndex) return true;

@@ -79,7 +79,7 @@ test("a watch from the compacted revision gets its deletes without the previous 
   expect(sentFrom(4)).toEqual([{ type: "compacted", id: 1, keptFrom: 5 }]);
 });
 
-test("a watch that is behind ends if compaction has removed only a part of its next revision", () => {
+test("a lagging watch ends as compacted if compaction has removed some events of its next revision", () => {
   const store = new Store(new MemoryBackend());
   const watches = new Watches(store, { messageMaxBytes: 1_000_000 });
   for (const key of ["a", "b"]) put(store, "old", key);

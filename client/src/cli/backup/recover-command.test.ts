@@ -43,7 +43,7 @@ test("members with a majority are started, not recovered", () => {
   expect(planRecovery([survivor("a", three)]).chosen.memberId).toBe("a");
 });
 
-test("for a majority that has lost all its addresses, the refusal names the folder with the newest log", () => {
+test("the error for a majority names the folder with the newest log, in case all peer addresses are lost", () => {
   const newest = disk("b", three, "112", 2);
   expect(() => planRecovery([disk("a", three, "1111", 2), newest, disk("c", three, "11", 2)])).toThrow(
     "If no member can be reached at its old peer address again, stop all replicas, and run this command with only /disks/b, which has the newest log",

@@ -46,11 +46,11 @@ it("the StatefulSet is made anew for another size although pods are missing whos
   expect(await renew(3, [2])).toBe(false);
 });
 
-it("a corrected size does not wait for a pod that the StatefulSet can't create after a refused claim", async () => {
+it("the StatefulSet is recreated for a new size if a refused claim keeps the pod of a higher slot from being created", async () => {
   expect(await renew(3, [0, 2])).toBe(true);
 });
 
-it("a corrected size does not wait for a rolling change, which waits for the slot of the refused claim", async () => {
+it("the StatefulSet is recreated for a new size if a refused claim blocks a rolling change", async () => {
   const { context, annotationsOfStore } = await worldOfRenewal(3, [1]);
   expect(await renewStatefulSet({ ...context, wanted: { ...context.wanted, hash: "newer" } })).toBe(true);
   expect(annotationsOfStore()).toBeUndefined();
@@ -59,20 +59,20 @@ it("a corrected size does not wait for a rolling change, which waits for the slo
 it.each([
   ["Pending", true],
   ["Bound", false],
-])("with a claim that is %s, a corrected size goes before a rolling change: %s", async (phase, isRenewed) => {
+])("if a claim is %s, the StatefulSet is recreated before a rolling change: %s", async (phase, isRenewed) => {
   const { context } = await worldOfRenewal(3);
   const objects = { ...context.objects, claims: new Map([[2, { status: { phase } }]]) };
   const wanted = { ...context.wanted, hash: "newer" };
   expect(await renewStatefulSet({ ...context, objects, wanted })).toBe(isRenewed);
 });
 
-it("a store with data keeps its StatefulSet while no pod records its quota and its TLS", async () => {
+it("the StatefulSet is not recreated while the store has a volume but no pod", async () => {
   const { context } = await worldOfRenewal(0, [0, 1, 2]);
   expect(isRenewalDue(context)).toBe(false);
   expect(isRenewalDue({ ...context, objects: { ...context.objects, claims: new Map() } })).toBe(true);
 });
 
-it("an unfinished restart outlives the StatefulSet on which it was requested", async () => {
+it("an unfinished kubectl rollout restart is copied to the resource when the StatefulSet is recreated", async () => {
   const { context, annotationsOfStore } = await worldOfRenewal(0, [1]);
   expect(await renewStatefulSet(context)).toBe(true);
   expect(annotationsOfStore()).toEqual({ [restartAnnotation]: late });

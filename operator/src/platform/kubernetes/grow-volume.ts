@@ -35,9 +35,10 @@ export async function growVolume(context: ActContext): Promise<void> {
 
 /**
  * Whether the StatefulSet has to be recreated for another size of new volumes, a field that Kubernetes never changes.
- * False while a pod is out of date or missing from its volume: without a StatefulSet, nothing would replace it. But a slot
- * may lack a volume because of the very size that was corrected. The other pods can't be awaited then: a rolling change
- * waits for that slot, and after a refused claim the StatefulSet may create no pod in a higher slot.
+ * Normally this waits until all pods exist and are up to date, because nothing replaces a pod without a StatefulSet.
+ *
+ * It does not wait if a slot has no volume, since the old size may be the cause. That wait could last for ever: a rolling
+ * change waits for this slot, and after a refused claim the StatefulSet may create no pod in a higher slot.
  */
 export function isRenewalDue({
   store,
@@ -57,7 +58,8 @@ export function isRenewalDue({
   };
   const slots = Array.from({ length: objects.statefulSet?.spec?.replicas ?? 0 }, (_, slot) => slot);
   if (!slots.some(lacksVolume)) return slots.every((slot) => isCurrent(objects.pods.get(slot)));
-  // Without the StatefulSet, only pods record the quota and the TLS that the store has by default. A new store needs neither.
+  // The new StatefulSet takes the default quota and TLS mode from an existing pod. A store without volumes has no data yet,
+  // so it may get new defaults.
   return slotsInUse(objects) > 0 || slots.every(lacksVolume);
 }
 

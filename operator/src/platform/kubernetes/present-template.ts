@@ -15,7 +15,7 @@ export interface PresentImage {
   readonly isRolledOut: boolean;
 }
 
-/** While the StatefulSet is recreated, one of its pods stands in for its template. */
+/** While the StatefulSet is recreated, the first pod is used as the template. */
 export function presentTemplate({ statefulSet, pods }: StoreObjects): V1PodTemplateSpec | undefined {
   return statefulSet?.spec?.template ?? [...pods.values()][0];
 }
