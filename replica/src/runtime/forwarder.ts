@@ -29,7 +29,7 @@ export interface ForwarderParts {
   readonly wakeLoop: () => void;
   /** Whether several heartbeats of the current leader are missing. False without a leader. */
   readonly isLeaderSilent: () => boolean;
-  /** Resolves when this member has applied the revision, or at the deadline. */
+  /** Resolves when this member has applied the revision, or at the deadline. A member that catches up gives up sooner. */
   readonly awaitRevision: (revision: bigint, deadlineMs: number) => Promise<unknown>;
 }
 

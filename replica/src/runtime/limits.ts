@@ -51,6 +51,8 @@ export const limits = {
    * because the read needs two round trips between members.
    */
   catchUpAskMs: 1000,
+  /** How long a member that catches up waits to apply a forwarded write, before it answers the caller anyway. */
+  catchUpWriteWaitMs: 1000,
   /** Election timeouts that a change of the voters waits for its majority to catch up. */
   catchUpTimeouts: 2,
   /** The newest cluster version follows soon after the last older replica has left. Writes that need it wait for it. */

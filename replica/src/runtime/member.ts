@@ -138,7 +138,7 @@ export class Member {
       isLeader: () => this.isLeader,
       isCutOff: () => this.#isCutOff,
       notLeaderError: () => this.notLeaderError(),
-      awaitRevision: (revision, deadlineMs) => this.#wait(this.#waiters.revision, revision, deadlineMs),
+      awaitRevision: (revision, deadlineMs) => this.#awaitForwarded(revision, deadlineMs),
     });
     this.clusterVersion = new ClusterVersion({ ...parts, member: this });
     this.#jobs = new MemberJobs(parts, this, (operations, deadlineMs) => {
@@ -326,6 +326,11 @@ export class Member {
   /** Whether this member leads, as far as is known here, before the deadline. NO_MEMBER stands for any member. */
   awaitLeader(id: MemberId, deadlineMs: number): Promise<boolean> {
     return this.#wait(this.#waiters.leader, id, deadlineMs);
+  }
+
+  #awaitForwarded(revision: bigint, deadlineMs: number): Promise<boolean> {
+    const isFutile = this.readiness.writeWaitLimit(deadlineMs);
+    return this.#wait(this.#waiters.revision, revision, deadlineMs, isFutile);
   }
 
   /** The loop checks deadlines only while it knows that a caller waits. */

@@ -113,6 +113,29 @@ test("a member that needs a snapshot sends readers to other members long before 
   expect(await read).toMatchObject({ reason: "not-ready" });
 });
 
+test.each([
+  [60_000, limits.catchUpWriteWaitMs],
+  [400, 200],
+])(
+  "with %i ms left, a member that catches up waits %i ms to apply a forwarded write",
+  async (leftMs, waitMs) => {
+    const isOver = readiness.writeWaitLimit(clock.nowMs() + leftMs);
+    await clock.advance(waitMs - 1);
+    expect(isOver()).toBe(false);
+    await clock.advance(1);
+    expect(isOver()).toBe(true);
+  },
+);
+
+test("a member waits to apply a forwarded write as long as it is caught up", async () => {
+  await catchUp();
+  const isOver = readiness.writeWaitLimit(clock.nowMs() + 60_000);
+  await clock.advance(59_000);
+  expect(isOver()).toBe(false);
+  readiness.snapshotOffered();
+  expect(isOver()).toBe(true);
+});
+
 test("an election does not make a member unready, but three election timeouts without a leader do (C4)", async () => {
   await catchUp();
   await clock.advance(60_000);

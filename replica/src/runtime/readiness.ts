@@ -61,6 +61,17 @@ export class Readiness {
     return this.isCutOffFor(limits.cutOffTimeouts * electionTimeoutMs);
   }
 
+  /**
+   * Returns a check that says when to stop waiting until this member has applied a forwarded write. A member may need
+   * minutes to catch up, and a caller of gRPC has already given up when its deadline passes here.
+   */
+  writeWaitLimit(deadlineMs: number): () => boolean {
+    const { clock, limits } = this.#parts;
+    const nowMs = clock.nowMs();
+    const endMs = nowMs + Math.min(limits.catchUpWriteWaitMs, (deadlineMs - nowMs) / 2);
+    return () => !this.isCaughtUp && clock.nowMs() >= endMs;
+  }
+
   /** The leader no longer has the entries that this member lacks. */
   snapshotOffered(): void {
     this.#behindSince = "snapshot";
