@@ -554,3 +554,16 @@ conditions:
   Available: "False TwoClusters: the cluster is not bootstrapped yet: the disks belonged to different clusters, and a replica no longer answers: slot 0 (Starting). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"
   Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slot 0 (Starting)"
   Degraded: "True TwoClusters: the disks belonged to different clusters, and a replica no longer answers: slot 0 (Starting). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"
+---
+title: "kept claims: the adoption waits without a deadline for a disk that had another cluster"
+given:
+  spec: { replicas: 1 }
+  status: { clusterId: null, foreignSlots: [ 1 ] }
+  configuration: { voters: a }
+  slots:
+    - { says: member a }
+    - { says: silent 600, replica: Unschedulable }
+steps: []
+conditions:
+  Progressing: "True Adopting: cluster c1 serves, but disks that belong to none of its members may have another cluster: waiting for slot 1 (Unschedulable)"
+  Degraded: "True PodUnschedulable: processes are not running: slot 1 (Unschedulable); the disks belonged to different clusters, and a replica no longer answers: slot 1 (Unschedulable). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"

@@ -114,3 +114,31 @@ conditions:
   Available: "Unknown NotObserved: no member answered the operator with a majority"
   Progressing: "True Deleting: deletes 1 claim"
   Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "Delete: no claim is deleted while the StatefulSet still asks for a pod"
+given:
+  deleting: true
+  spec: { replicas: 2, whenDeleted: Delete }
+  slots:
+    - { says: silent 9, replica: none }
+    - { says: silent 9, replica: none, kept: true }
+steps:
+  - "stopSlots from 0 # the store is being deleted, with its claims"
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "True Deleting: waiting for all processes to end"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "Delete: a process on a lost node is not removed by force before its slot is stopped"
+given:
+  deleting: true
+  spec: { whenDeleted: Delete }
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b, node: out-of-service tolerated }
+    - { says: member c }
+steps:
+  - "stopSlots from 0 # the store is being deleted, with its claims"
+conditions:
+  Progressing: "True Deleting: waiting for all processes to end"

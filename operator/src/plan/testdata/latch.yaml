@@ -515,3 +515,15 @@ steps:
   - "restartSlot 1 pod-1 evict # slot 1 has an old template"
 conditions:
   Progressing: "True Rolling: processes are being replaced one at a time; left: slots 0, 1"
+---
+title: "a latched change to other voters is made impossible before the wanted change is sent"
+given:
+  spec: { replicas: 1 }
+  status:
+    change: { kind: ChangeMembership, reason: as latched, startedTime: "1970-01-01T02:46:00.000Z", configurationIndex: "10", voters: [ a, b ] }
+  configuration: { voters: a b c }
+  budget: 3
+steps:
+  - "changeMembership @10 voters a b c # the latched change is no longer wanted or possible: a new configuration index makes a late request fail"
+conditions:
+  Progressing: "True ScalingIn: scale in to 1 replica: remove b (slot 1), c (slot 2)"

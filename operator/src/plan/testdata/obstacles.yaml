@@ -110,3 +110,14 @@ steps:
   - "finishDeletion # claims are kept"
 conditions:
   Progressing: "True Deleting: the store is being deleted; claims are kept"
+---
+title: "a change of voters waits for the budget if only the peer Service's name is taken (E18)"
+given:
+  obstacles: [ bootstrap ]
+  spec: { replicas: 2 }
+  configuration: { voters: a b c }
+steps:
+  - "setBudget 3 of 0 1 2 # evictions must leave 3 of the voters in slots 0, 1, 2"
+conditions:
+  Progressing: "True ScalingIn: scale in to 2 replicas: remove c (slot 2)"
+  Degraded: "True NameTaken: the name of an object is taken: bootstrap"

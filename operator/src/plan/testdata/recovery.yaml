@@ -539,3 +539,146 @@ given:
 steps: []
 conditions:
   Progressing: "True Recovering: the new cluster c2 has begun: waiting for slot 0"
+---
+title: "a disk with a later index in the same term is not reset"
+given:
+  spec: { replicas: 5 }
+  status:
+    recovery:
+      plan: b-2-95
+      slot: 1
+      clusterId: c1
+      disks:
+        - { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }
+        - { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 }
+      startedTime: "1970-01-01T02:46:00.000Z"
+  configuration: { voters: b }
+  slots:
+    - { says: leaderless a 60 2@91 }
+    - { says: foreign b, restores: true }
+steps:
+  - "endRecovery c2 b # cluster c2 goes on with the data of slot 1"
+conditions:
+  Progressing: "True Recovering: cluster c2 goes on with the data of slot 1"
+---
+title: "a disk with a later term at the same index is not reset"
+given:
+  spec: { replicas: 5 }
+  status:
+    recovery:
+      plan: b-2-95
+      slot: 1
+      clusterId: c1
+      disks:
+        - { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }
+        - { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 }
+      startedTime: "1970-01-01T02:46:00.000Z"
+  configuration: { voters: b }
+  slots:
+    - { says: leaderless a 60 3@90 }
+    - { says: foreign b, restores: true }
+steps:
+  - "endRecovery c2 b # cluster c2 goes on with the data of slot 1"
+conditions:
+  Progressing: "True Recovering: cluster c2 goes on with the data of slot 1"
+---
+title: "a disk that the plan does not name is not reset, even if its log is shorter"
+given:
+  spec: { replicas: 5 }
+  status:
+    recovery:
+      plan: b-2-95
+      slot: 1
+      clusterId: c1
+      disks:
+        - { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }
+        - { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 }
+      startedTime: "1970-01-01T02:46:00.000Z"
+  configuration: { voters: b }
+  slots:
+    - { says: blank a2 }
+    - { says: foreign b, restores: true }
+    - { says: leaderless c 60 2@80 }
+steps:
+  - "endRecovery c2 b # cluster c2 goes on with the data of slot 1"
+conditions:
+  Progressing: "True Recovering: cluster c2 goes on with the data of slot 1"
+---
+title: "a removed member of the old cluster is reset with the index of its removal"
+given:
+  spec: { replicas: 5 }
+  status:
+    recovery:
+      plan: b-2-95
+      slot: 1
+      clusterId: c1
+      disks:
+        - { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }
+        - { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 }
+      startedTime: "1970-01-01T02:46:00.000Z"
+  configuration: { voters: b }
+  slots:
+    - { says: blank a2 }
+    - { says: foreign b, restores: true }
+    - { says: removed c@9 }
+steps:
+  - "resetMember slot 2 c removed at 9 # the new cluster has begun: the data of the old one is set aside"
+conditions:
+  Progressing: "True Recovering: the new cluster c2 has begun"
+---
+title: "the recovery does not end before the new cluster has a leader"
+given:
+  spec: { replicas: 5 }
+  status:
+    recovery:
+      plan: b-2-95
+      slot: 1
+      clusterId: c1
+      disks:
+        - { slot: 0, memberId: a, lastTerm: 2, lastIndex: 90 }
+        - { slot: 1, memberId: b, lastTerm: 2, lastIndex: 95 }
+      startedTime: "1970-01-01T02:46:00.000Z"
+  slots:
+    - { says: blank a2 }
+    - { says: foreign b, restores: true }
+steps: []
+conditions:
+  Available: "Unknown NotObserved: no member answered the operator with a majority"
+  Progressing: "True Recovering: the new cluster c2 has begun"
+  Degraded: "Unknown NotObserved: no member answered the operator with a majority"
+---
+title: "a process that answers on a deleted node is neither removed by force nor counted as lost"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots:
+    - { says: leaderless a 60 2@90 }
+    - { says: leaderless b 60, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
+---
+title: "the claim of a replica that answers is not deleted as lost, even if its node was deleted"
+given:
+  spec: { replicas: 3, recover: { plan: a-2-90 } }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+  slots:
+    - { says: leaderless a 60 2@90 }
+    - { says: leaderless b2 60, local: true, node: gone }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 1 need version 0.2.0 or later (spec.version)"

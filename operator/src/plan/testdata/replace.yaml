@@ -1163,3 +1163,140 @@ steps:
 conditions:
   Progressing: "True ScalingOut: scale out from 2 to 3 replicas; new members are catching up: slot 2 (CrashLoop)"
   Degraded: "True TwoClusters: a replica that no longer answers had data of another cluster: slot 2 (CrashLoop). Its claim may have the only copy, so the operator does not delete it"
+---
+title: "manual mode: the claim of a damaged disk is kept"
+given:
+  status: { settledReplicas: 3 }
+  spec: { replicas: 3, replacementMode: Manual }
+  configuration: { voters: a c }
+  slots:
+    - { says: member a }
+    - { says: damaged, replica: CrashLoop }
+    - { says: member c }
+steps: []
+conditions:
+  Progressing: "True CatchingUp: new members are catching up: slot 1 (CrashLoop)"
+  Degraded: "True ReplacementManual: the disk in slot 1 can't be used: exit code 73 (corruptLog). Nothing is done about it, since spec.replacement.mode is Manual"
+---
+title: "manual mode: a member on a deleted claim keeps running"
+given:
+  spec: { replacementMode: Manual }
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b, claim: deleting }
+    - { says: member c }
+steps: []
+conditions:
+  Degraded: "True ReplacementManual: the volume of slot 1 was deleted while in use, and its data is lost when its pod ends. Nothing is done about it, since spec.replacement.mode is Manual"
+---
+title: "the time for which a member was healthy does not count as silence"
+given:
+  status:
+    lastObservedTime: "1970-01-01T02:45:40.000Z"
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:10.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:10.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T00:00:10.000Z" }
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 20, local: true, node: gone }
+    - { says: member c }
+steps:
+  - "restartSlot 1 pod-1 force # the node of the process is gone"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True NodeLost: the node of slot 1 is gone"
+---
+title: "a disk with more starts than status has recorded is no old copy"
+given:
+  status:
+    members:
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Unreachable, since: "1970-01-01T02:30:00.000Z", incarnation: "4" }
+  configuration: { voters: a b c, dead: b }
+  budget: 3
+  slots:
+    - { says: member a }
+    - { says: leaderless b }
+    - { says: member c }
+steps:
+  - "setBudget 2 of 0 1 2 # evictions must leave 2 of the voters in slots 0, 1, 2"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True MembersNotReady: not alive or not caught up: store-1"
+---
+title: "the removal of a member waits until the budget is raised (E18)"
+given:
+  configuration: { voters: a b c, dead: b }
+  slots:
+    - { says: member a }
+    - { says: refused-serving b }
+    - { says: member c }
+steps:
+  - "setBudget 3 of 0 1 2 # evictions must leave 3 of the voters in slots 0, 1, 2"
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Progressing: "True Replacing: the disk in slot 1 can't be used: the disk is an old copy: remove b and add a new member"
+  Degraded: "True Replacing: the disk in slot 1 can't be used: the disk is an old copy: remove b and add a new member"
+---
+title: "of five voters, a second one on a deleted claim is not ended before the pod of the first one is created"
+given:
+  configuration: { voters: a b c d e, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 2, replica: none }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps:
+  - "startSlot 1 # the slot needs a replica"
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True StartingReplicas: replicas are being started; the process of slot 1 is starting"
+  Degraded: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, a second one on a deleted claim is not ended while the first one has an empty claim and no node"
+given:
+  configuration: { voters: a b c d e, dead: b }
+  slots:
+    - { says: member a }
+    - { says: silent 2, replica: Unschedulable, claim: unbound, node: unreachable 700 }
+    - { says: member c, claim: deleting }
+    - { says: member d }
+    - { says: member e }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True PodUnschedulable: the process of slot 1 is not running: Unschedulable; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "of five voters, a second one on a deleted claim is not ended while the first one is ending"
+given:
+  configuration: { voters: a b c d e }
+  slots:
+    - { says: member a }
+    - { says: member b, replica: deleting }
+    - { says: member c }
+    - { says: member d }
+    - { says: member e, claim: deleting }
+steps: []
+conditions:
+  Available: "True Serving: 4 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the volume of slot 4 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True Replacing: the volume of slot 4 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+---
+title: "a leader on a deleted claim is restarted when no handover succeeds"
+given:
+  configuration: { voters: a b c }
+  handovers: [ a b, a c, a b, a c ]
+  slots:
+    - { says: member a, claim: deleting }
+    - { says: member b }
+    - { says: member c }
+steps:
+  - "latch Restart slot 0 pod-0 @10 # the volume of slot 0 was deleted while in use: restart on a new volume"
+  - "restartSlot 0 pod-0 evict # the volume of slot 0 was deleted while in use: restart on a new volume"
+conditions:
+  Progressing: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume"
+  Degraded: "True Replacing: the volume of slot 0 was deleted while in use: restart on a new volume; the leader did not hand over to b (slot 1), c (slot 2) in 4 attempts; the plan continues without that"

@@ -192,3 +192,33 @@ steps:
   - "recordClusterId c1 # adopt cluster c1 with 1 voter"
 conditions:
   Progressing: "True Adopting: adopt cluster c1 with 1 voter"
+---
+title: "a process that is ending is not restarted again for the restore"
+given:
+  spec: { replicas: 3, restores: true }
+  status: { clusterId: null, restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  slots:
+    - { says: blank a, replica: deleting }
+    - { says: blank b }
+    - { says: blank c }
+steps: []
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet: the backup is being restored in slot 0"
+  Progressing: "True Restoring: the backup is being restored in slot 0"
+  Degraded: "False NotFounded: there are no members yet"
+---
+title: "after a restore was withdrawn, blank disks are bootstrapped without another restart"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null, restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  slots:
+    - { says: blank a }
+    - { says: blank b }
+    - { says: blank c }
+steps:
+  - "recordBootstrap c1 a # all disks are blank: bootstrap cluster c1 in slot 0"
+  - "bootstrap slot 0 member a cluster c1 # all disks are blank: bootstrap cluster c1 in slot 0"
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet"
+  Progressing: "True Bootstrapping: all disks are blank: bootstrap cluster c1 in slot 0"
+  Degraded: "False NotFounded: there are no members yet"

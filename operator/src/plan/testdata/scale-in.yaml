@@ -448,3 +448,16 @@ given:
 steps: []
 conditions:
   Degraded: "True TwoClusters: a replica that no longer answers had data of another cluster: slot 1. Its claim may have the only copy, so the operator does not delete it"
+---
+title: "Retain: a scale-out does not delete the claims below the size from which it began"
+given:
+  spec: { replicas: 1 }
+  status:
+    scaleOut: { generation: 1, target: 5, from: 3, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] }
+  configuration: { voters: a }
+  slots:
+    - { says: member a }
+    - { says: silent 9, replica: none }
+    - { says: silent 9, replica: none }
+steps:
+  - "recordScaleOut null # the scale-out has ended, and nothing is left to clean up"

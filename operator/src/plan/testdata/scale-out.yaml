@@ -474,3 +474,28 @@ steps:
 conditions:
   Progressing: "True ChangingMembers: remove learners that are lost or not wanted: b (slot 1), c (slot 2)"
   Degraded: "True QuorumAtRisk: the volume of slot 0 was deleted while in use, and its data is lost when its pod ends. Don't delete this pod: raise spec.replicas to 3"
+---
+title: "manual mode: the learners of a scale-out are kept"
+given:
+  spec: { replicas: 3, replacementMode: Manual }
+  status:
+    scaleOut: { generation: 1, target: 3, from: 1, startedTime: "1970-01-01T02:45:00.000Z", givenUp: 0, keptClaims: [] }
+  configuration: { voters: a, learners: b c, behind: b c }
+steps: []
+conditions:
+  Progressing: "True ScalingOut: scale out from 1 to 3 replicas; new members are catching up: slots 1, 2"
+---
+title: "Delete: a kept claim in a slot that is wanted again is not deleted"
+given:
+  spec: { replicas: 4, whenScaled: Delete }
+  configuration: { voters: a b c }
+  slots:
+    - { says: member a }
+    - { says: member b }
+    - { says: member c }
+    - { says: silent 9, replica: none }
+steps:
+  - 'recordScaleOut {"generation":1,"target":4,"from":3,"startedTime":"1970-01-01T02:46:40.000Z","givenUp":0,"keptClaims":["claim-3"]} # scale out from 3 to 4 replicas'
+  - "startSlot 3 # the slot needs a replica"
+conditions:
+  Progressing: "True ScalingOut: scale out from 3 to 4 replicas; new members are catching up: slot 3; replicas are being started"

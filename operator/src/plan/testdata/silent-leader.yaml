@@ -157,3 +157,15 @@ conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True ChangingMembers: the promotion or removal of 1 learner waits for the leader"
   Degraded: "True MembersNotReady: not alive or not caught up: store-2"
+---
+title: "a ready process whose claim is gone keeps running, although the operator can't reach it"
+given:
+  configuration: { voters: a b c, leader: a, dead: c, silentLeader: true }
+  slots:
+    - { says: silent 30, ready: true }
+    - { says: member b }
+    - { says: silent 30, ready: true, claim: none }
+steps: []
+conditions:
+  Available: "True Serving: 2 of 3 voters are alive and caught up"
+  Degraded: "True LeaderUnreachable: the operator can't reach the leader, store-0 in slot 0, but its followers can. Members are not changed until it can"

@@ -394,3 +394,18 @@ given:
 steps: []
 conditions:
   Degraded: "True ScaleInWaits: the scale-in to 1 replica waits until these members may write to their data directories: a (slot 0); a replica may no longer write to its data directory: slot 0. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
+---
+title: "a scale-in to two waits for a new member that may not write, also if the leaving member is on a deleted claim"
+given:
+  spec: { replicas: 2 }
+  configuration: { voters: a c, learners: b }
+  budget: { minAvailable: 3, voters: [ 0, 1, 2 ] }
+  slots:
+    - { says: member a }
+    - { says: denied-directory b }
+    - { says: member c, claim: deleting }
+steps:
+  - "setBudget 3 of 0 2 # no voter may be evicted for now"
+conditions:
+  Progressing: "True CatchingUp: new members get no vote until they may write to their data directories: slot 1"
+  Degraded: "True ScaleInWaits: the scale-in to 2 replicas waits until these members may write to their data directories: b (slot 1); a replica may no longer write to its data directory: slot 1. It can end at any time, and fail to start: give the directory and all its files back to the replica's user (`rstore status` names the path)"
