@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { durationMsFrom, longDurationMsFrom } from "./arguments.ts";
+import { durationMsFrom, leaseFrom, longDurationMsFrom } from "./arguments.ts";
 
 test("a duration is in milliseconds, seconds, minutes, hours or days, and in seconds without a unit", () => {
   const texts = ["300ms", "1.5", "5s", "2m", "2h", "1d"];
@@ -15,4 +15,10 @@ test("the time for which backups are kept needs a unit", () => {
 
 test("the error for a duration in months says that m means minutes", () => {
   expect(() => longDurationMsFrom("6M")).toThrow("m (minutes)");
+});
+
+test("the error for a decimal lease id, as programs print it, names the hexadecimal one", () => {
+  expect(() => leaseFrom("1840163079378916221")).toThrow("In hexadecimal, this number is 19899292332b537d.");
+  for (const text of ["0", "18446744073709551616", "19899292332b537d0"])
+    expect(() => leaseFrom(text)).toThrow(/hexadecimal digits\.$/);
 });

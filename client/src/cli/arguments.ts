@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import { idFromText } from "../bytes.ts";
+import { idFromText, idText } from "../bytes.ts";
 
 export function revisionFrom(text: string): bigint {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError("Give a revision: a whole number.");
@@ -14,8 +14,12 @@ export function countFrom(text: string): number {
 
 export function leaseFrom(text: string): bigint {
   const id = idFromText(text) ?? 0n;
-  if (id === 0n) throw new InvalidArgumentError("Give the id of a lease: up to 16 hexadecimal digits.");
-  return id;
+  if (id !== 0n) return id;
+  // Errors of the client library, and the JSON of Connect and etcdctl, have decimal ids.
+  const decimal = /^\d+$/.test(text) ? BigInt(text) : 0n;
+  const hint =
+    decimal > 0n && decimal < 2n ** 64n ? ` In hexadecimal, this number is ${idText(decimal)}.` : "";
+  throw new InvalidArgumentError(`Give the id of a lease: up to 16 hexadecimal digits.${hint}`);
 }
 
 const unitsMs: Readonly<Record<string, number>> = {
