@@ -172,7 +172,7 @@ describe("a ReplicatedStore", () => {
     await kubectl.apply(store("volumes", { storage: { size: "2Gi" } }));
     await expect(kubectl.apply(store("volumes", { storage: { size: "1Gi" } }))).rejects.toThrow(
       "volumes can't shrink: the size can go back to status.volumeSize at the least. " +
-        "If all claims of a new store are Pending, delete the store and these claims, and create it again",
+        "If a new store has no claims or only Pending ones, delete the store and these claims, and create it again",
     );
     const status = JSON.stringify({ status: { volumeSize: "1Gi" } });
     await kubectl.run("patch", "rstore", "volumes", "--subresource=status", "--type=merge", "-p", status);

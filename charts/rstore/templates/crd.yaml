@@ -1919,7 +1919,7 @@ spec:
               message: 'a name of at most 50 letters, digits and "-", beginning with a letter: pods and Services are named after it'
             - rule: (!isQuantity(string(self.spec.storage.size))) || (!quantity(string(self.spec.storage.size)).isLessThan(quantity(string(oldSelf.spec.storage.size)))) || (has(self.status) && has(self.status.volumeSize) && isQuantity(self.status.volumeSize) && !quantity(string(self.spec.storage.size)).isLessThan(quantity(self.status.volumeSize)))
               fieldPath: .spec.storage.size
-              message: "volumes can't shrink: the size can go back to status.volumeSize at the least. If all claims of a new store are Pending, delete the store and these claims, and create it again"
+              message: "volumes can't shrink: the size can go back to status.volumeSize at the least. If a new store has no claims or only Pending ones, delete the store and these claims, and create it again"
             - rule: "!(has(self.spec.version) && self.spec.version == '0.1.0' || has(self.spec.image) && self.spec.image.matches('(^|/)rstore-replica:0[.]1[.]0(@|$)')) || (has(oldSelf.spec.version) && oldSelf.spec.version == '0.1.0' || has(oldSelf.spec.image) && oldSelf.spec.image.matches('(^|/)rstore-replica:0[.]1[.]0(@|$)')) || !has(self.status) || !has(self.status.clusterVersion) || self.status.clusterVersion <= 1"
               fieldPath: .spec
               message: "replicas of 0.1.0 can't read the data of this store, because its cluster version (status.clusterVersion) is above 1: keep version 0.2.0 or newer"

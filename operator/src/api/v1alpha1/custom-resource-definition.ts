@@ -132,7 +132,7 @@ export function resourceSchema() {
         rule: volumesKeepTheirSize,
         fieldPath: ".spec.storage.size",
         message:
-          "volumes can't shrink: the size can go back to status.volumeSize at the least. If all claims of a new store are Pending, delete the store and these claims, and create it again",
+          "volumes can't shrink: the size can go back to status.volumeSize at the least. If a new store has no claims or only Pending ones, delete the store and these claims, and create it again",
       },
       {
         rule: replicasCanReadTheirData,
