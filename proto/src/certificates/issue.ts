@@ -60,7 +60,7 @@ export async function createAnchor({ cert, key }: Issued, validity: Validity): P
     subject: name,
     issuer: name,
     publicKey: authority.publicKey,
-    signingKey: await importKey(key),
+    signingKey: await signingKeyOf(authority, key),
     extensions: [
       new BasicConstraintsExtension(true, 0, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign, true),
@@ -107,7 +107,7 @@ export async function issueCertificate(
     subject: [...commonName(name), ...(organization === undefined ? [] : [{ O: [organization] }])],
     issuer: issuer.subjectName,
     publicKey: keys.publicKey,
-    signingKey: await importKey(authority.key),
+    signingKey: await signingKeyOf(issuer, authority.key),
     extensions,
   });
   return issued(certificate, keys.privateKey);
@@ -149,8 +149,17 @@ const curves: Readonly<Record<string, string>> = {
   secp521r1: "P-521",
 };
 
+/** The identifier 1.2.840.10045.1.1 in DER. A public key has it only if it lists the parameters of its curve. */
+const primeField = Buffer.from("06072a8648ce3d0101", "hex");
+
 /** Rejects if not all clients accept signatures of this type of key. */
-async function importKey(pem: string) {
+async function signingKeyOf(authority: X509Certificate, pem: string) {
+  // The `openssl` of macOS makes such keys. Node.js reports their curve as if they named it.
+  if (Buffer.from(authority.publicKey.rawData).includes(primeField)) {
+    throw new Error(
+      "clients refuse an authority with explicit curve parameters: convert its key with `openssl ec -param_enc named_curve`, and have its certificate issued again",
+    );
+  }
   const key = createPrivateKey(pem);
   const bytes = key.export({ type: "pkcs8", format: "der" });
   return crypto.subtle.importKey("pkcs8", bytes, algorithmOf(key), false, ["sign"]);
