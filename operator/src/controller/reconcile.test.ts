@@ -283,6 +283,11 @@ it("certificates stay, and the status says why, until the authority of the spec 
     message: expect.stringMatching(/goes on as before.*there is no Secret company/),
   });
   expect(secrets()).toEqual(before);
+  await apply({ clients: "Required", authority: { secretName: "demo-authority" } });
+  expect(status()?.conditions?.find(({ type }) => type === "Degraded")?.message).toMatch(
+    /goes on as before.*the operator writes the Secret demo-authority/,
+  );
+  expect(secrets()).toEqual(before);
   expect(JSON.stringify(read("StatefulSet"))).toContain('"RSTORE_CLIENT_TLS","value":"required"');
 });
 

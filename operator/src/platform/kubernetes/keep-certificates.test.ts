@@ -270,6 +270,20 @@ describe("an authority of the user's own", () => {
     expect(await change(store, "demo-authority")).toEqual(wholeChange);
   });
 
+  it("is adopted once if another program has written it into the operator's Secret", async () => {
+    await turn(store);
+    const root = opensslAuthority({ name: "root" });
+    const { cert, key } = opensslAuthority({ name: "issuing", issuer: root });
+    const secret = client.objects.get("Secret shop/demo-authority") as V1Secret;
+    secret.data = { "tls.crt": btoa(cert), "tls.key": btoa(key), "ca.crt": btoa(root.cert) };
+    const same = storeFrom({ ...resource, spec: { tls: { authority: { secretName: "demo-authority" } } } });
+    for (const _ of wholeChange) await turn(same, 1);
+    expect([trusted(), isMemberOf("demo-authority")]).toEqual([1, true]);
+    const anchor = new X509Certificate(read("demo-member-tls", "ca.crt"));
+    expect(anchor.verify(anchor.publicKey), "members need a self-signed certificate").toBe(true);
+    expect(read("demo-authority", "tls.crt")).toBe(anchor.toString() + cert);
+  });
+
   it("waits for every member before each step", async () => {
     write();
     await turn();

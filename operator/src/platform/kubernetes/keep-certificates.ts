@@ -96,15 +96,24 @@ export function keepAuthority(parts: KeepParts): Promise<Certified> {
       return await readAuthority(parts, present);
     } catch (error) {
       const isUsable = present !== undefined && !hasPassed(present.cert, 1, nowMs);
-      if (error instanceof AuthorityError && isUsable) return present;
-      throw error;
+      if (!(error instanceof AuthorityError && isUsable)) throw error;
+      // cert-manager overwrites the copy if a Certificate names this Secret. Members can't trust an intermediate authority as it is.
+      const { anchor } = partsOf(present);
+      return isIssuedBy(anchor, anchor) ? present : adoptAuthority(present, undefined, nowMs);
     }
   });
 }
 
 /** The authority that the spec names. Rejects with an AuthorityError if it can't be used. */
 export async function readAuthority(parts: KeepParts, present?: Certified): Promise<Certified> {
-  const given = await readGivenSecret(parts, parts.store.spec.tls.authority!.secretName);
+  const { secretName } = parts.store.spec.tls.authority!;
+  // Otherwise each reconcile would adopt the copy that the last one wrote.
+  if (secretName === names.authority(parts.store)) {
+    throw new AuthorityError(
+      `the operator writes the Secret ${secretName} itself: put your authority into a Secret with another name`,
+    );
+  }
+  const given = await readGivenSecret(parts, secretName);
   if (typeof given === "string") throw new AuthorityError(given);
   return adoptAuthority(given, present, parts.nowMs);
 }
