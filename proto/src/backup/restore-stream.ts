@@ -55,6 +55,8 @@ export interface SurvivorReport {
   readonly voters: readonly string[];
   /** The voters before an unfinished change of membership, of which a majority is needed, too. */
   readonly outgoing?: readonly string[];
+  /** The log ends before the entry that added this member. So the disk lacks committed entries, and `voters` may be outdated. */
+  readonly isCatchingUp?: true;
   /** The position of the last entry in its log. */
   readonly lastTerm: number;
   readonly lastIndex: number;

@@ -45,6 +45,11 @@ export class Members {
     return reader.big64();
   }
 
+  /** Whether an applied entry has added the member. It may have been removed since. */
+  wasAdded(id: MemberId): boolean {
+    return this.#records.some((record) => record.id === id) || this.removedIndex(id) !== undefined;
+  }
+
   /** Applies a committed configuration. Members of the previous one that are missing in it are removed. */
   apply(next: IndexedConfiguration): void {
     if (this.#configuration !== undefined) {

@@ -17,6 +17,7 @@ import { encodeCommandBatch } from "../apply/command.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
+import { put, WrittenDisk } from "../salvage/salvage-harness.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
 import { openTest } from "../storage/testing/fixtures.ts";
 import { Survivor } from "./survivor.ts";
@@ -136,6 +137,22 @@ test("the report shows that a leader lacked committed entries of the member", as
   onTestFinished(() => survivor.close());
   expect(survivor.report().history.isAhead).toBe(true);
 });
+
+test.each([
+  ["lacks", false],
+  ["has", true],
+])(
+  "the report shows whether a new member has caught up, if its log %s the entry that added it",
+  async (_, isAdded) => {
+    const disk = await WrittenDisk.create(folderForTest(), {}, 7n);
+    await disk.write(put("a", "apple"));
+    if (isAdded) await disk.setVoter(disk.directory.identity.memberId);
+    await disk.directory.close();
+    const survivor = await Survivor.open(disk.directory.path, failed);
+    onTestFinished(() => survivor.close());
+    expect(survivor.report().isCatchingUp).toBe(isAdded ? undefined : true);
+  },
+);
 
 test("the disk of a removed member is refused, since the cluster went on without it (A7)", async () => {
   const path = folderForTest();

@@ -109,6 +109,7 @@ export class Survivor {
       memberId: formatId(identity.memberId),
       voters: voters.map(formatId),
       ...(outgoing.length > 0 && { outgoing: outgoing.map(formatId) }),
+      ...(!members.wasAdded(identity.memberId) && { isCatchingUp: true }),
       lastTerm: Number(log.term(log.lastIndex()) ?? 0n),
       lastIndex: Number(log.lastIndex()),
       revision: Number(store.revision),

@@ -12,7 +12,7 @@ test.each([
   (_, kind, appliedIndex, isReplayed) => {
     const log = { initialState: () => ({ hardState: { commit: 9n } }) };
     const directory = { identity: { memberId: 1n }, start: { kind }, log };
-    const machine = { appliedIndex, applier: { members: { records: [{ id: 1n }] } } };
+    const machine = { appliedIndex, applier: { members: { wasAdded: () => true } } };
     const replay = new Replay(...([directory, machine] as unknown as Parts));
     machine.appliedIndex = 8n;
     expect(replay.isUnderWay).toBe(isReplayed);

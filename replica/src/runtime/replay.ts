@@ -25,8 +25,6 @@ export class Replay {
   /** True until the member has applied the entry that added it to the cluster, and has rebuilt a lost store. */
   get isUnderWay(): boolean {
     const { appliedIndex, applier } = this.#machine;
-    if (appliedIndex < this.#rebuiltIndex) return true;
-    const { members } = applier;
-    return !members.records.some(({ id }) => id === this.#id) && members.removedIndex(this.#id) === undefined;
+    return appliedIndex < this.#rebuiltIndex || !applier.members.wasAdded(this.#id);
   }
 }

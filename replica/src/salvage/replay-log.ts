@@ -1,9 +1,11 @@
 import { Applier } from "../apply/applier.ts";
 import { isSuperseded, loadUnfinished } from "../apply/unfinished-entry.ts";
 import { AssertionError } from "../assert.ts";
+import { NO_BYTES } from "../mvcc/bytes.ts";
 import { EMPTY_HISTORY } from "../mvcc/meta.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
-import type { Entry } from "../raft/types.ts";
+import { isMember } from "../raft/confchange/configuration.ts";
+import type { Entry, MemberId } from "../raft/types.ts";
 import type { KvReader } from "../storage/kv-backend.types.ts";
 import type { SalvagedLog } from "./read-log.ts";
 import { LostRecordError } from "./salvaged-store.ts";
@@ -64,8 +66,17 @@ export function replayLog(
   }
   if (log.identity?.removedIndex !== undefined)
     return { ...state, laterWrites: "this member was removed, and its cluster went on without it" };
-  const isEndLost = log.isEndLost || reached > lastIndex || newestRevision > state.revision;
-  return { ...state, laterWrites: isEndLost ? "the end of the log is lost" : undefined };
+  if (log.isEndLost || reached > lastIndex || newestRevision > state.revision)
+    return { ...state, laterWrites: "the end of the log is lost" };
+  if (log.identity !== undefined && !isListed(log.identity.memberId, counters.applied.configuration, entries))
+    return { ...state, laterWrites: "this member was new, and had not caught up with its cluster" };
+  return { ...state, laterWrites: undefined };
+}
+
+/** Whether the stored configuration or a later one has the member. `Members.wasAdded` would read a record that may be lost. */
+function isListed(id: MemberId, stored: Uint8Array, entries: readonly Entry[]): boolean {
+  const later = entries.filter(({ type }) => type === "configuration").map(({ data }) => data);
+  return [stored, ...later].some((data) => data.length > 0 && isMember(decodeConfiguration(data), id));
 }
 
 /** Applies a log that was never compacted to an empty store. */
@@ -81,7 +92,7 @@ export function replayFromStart(log: SalvagedLog, { counters, meta }: Survey): R
       !isNextSuperseded(log, { counters, meta }));
   const entries = agrees ? all : all.filter(({ index }) => index <= log.bounds.hardState.commit);
   const empty: KvReader = { get: () => undefined, scan: () => [].values() };
-  const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId };
+  const applied = { appliedIndex: 0n, appliedTerm: 0n, clusterId, configuration: NO_BYTES };
   return replayLog(
     empty,
     { counters: { applied, history: EMPTY_HISTORY }, meta: empty, newestRevision: 0 },

@@ -7,7 +7,7 @@ import { encodeMemberRecords } from "../apply/member-records.ts";
 import type { DeleteOperation, PutOperation, WriteOperation } from "../apply/operation.ts";
 import { NO_BYTES } from "../mvcc/bytes.ts";
 import { decodeConfiguration, encodeConfiguration } from "../raft/confchange/codec.ts";
-import type { Entry } from "../raft/types.ts";
+import type { Entry, MemberId } from "../raft/types.ts";
 import { layoutOf } from "../storage/layout.ts";
 import {
   clusterId,
@@ -50,7 +50,8 @@ export class WrittenDisk {
     this.applier = new Applier({ backend: directory.store, clusterId, decodeConfiguration });
   }
 
-  static async create(path: string, options: TestOptions = {}): Promise<WrittenDisk> {
+  /** The first entry makes `voter` the only member. By default that is the member of this disk. */
+  static async create(path: string, options: TestOptions = {}, voter?: MemberId): Promise<WrittenDisk> {
     const directory = await openTest(path, {
       decodeConfiguration,
       segmentLog: true,
@@ -58,15 +59,19 @@ export class WrittenDisk {
       ...options,
     });
     await directory.stampCluster(clusterId);
-    const id = directory.identity.memberId;
+    const disk = new WrittenDisk(directory);
+    await disk.setVoter(voter ?? directory.identity.memberId);
+    return disk;
+  }
+
+  async setVoter(id: MemberId): Promise<void> {
+    const index = this.applier.appliedIndex + 1n;
     const context = encodeMemberRecords(
-      [{ id, name: "r", peerUrl: "", clientUrl: "", joinedIndex: 1n }],
+      [{ id, name: "r", peerUrl: "", clientUrl: "", joinedIndex: index }],
       CLUSTER_VERSION_SUPPORTED,
     );
     const data = encodeConfiguration({ voters: [id], outgoing: [], learners: [], learnersNext: [], context });
-    const disk = new WrittenDisk(directory);
-    await disk.#append({ index: 1n, term: 1n, type: "configuration", data });
-    return disk;
+    await this.#append({ index, term: 1n, type: "configuration", data });
   }
 
   get revision(): number {

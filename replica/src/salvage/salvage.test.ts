@@ -372,6 +372,25 @@ test("a salvage prefers log/ to an outdated raft/, and reports missing writes if
   expect(await salvaged(path)).toEqual(newest);
 });
 
+test("a new member is reported until its log has the entry that added it", async () => {
+  const disk = await WrittenDisk.create(folderForTest(), {}, 7n);
+  const salvagedCopy = () => {
+    const copy = folderForTest();
+    cpSync(disk.directory.path, copy, { recursive: true });
+    return salvaged(copy);
+  };
+  onTestFinished(() => disk.directory.close());
+  const behind = { ...both, laterWrites: "this member was new, and had not caught up with its cluster" };
+  await disk.write(put("a", "apple"), put("b", "banana"));
+  expect(await salvagedCopy()).toEqual(behind);
+  await disk.flush();
+  expect(await salvagedCopy()).toEqual(behind);
+  await disk.setVoter(disk.directory.identity.memberId);
+  expect(await salvagedCopy()).toEqual(both);
+  await disk.flush();
+  expect(await salvagedCopy()).toEqual(both);
+});
+
 test("a removed member is reported, and after its reset the error names the folder with its data", async () => {
   const path = await written(({ directory }) => directory.markRemoved(3n));
   const outcome = { ...both, laterWrites: expect.stringContaining("was removed") };

@@ -12,7 +12,7 @@ import { NO_REVISION, type RecordIndex } from "./record-index.ts";
 const keyTables = ["rev", "cur", "idx"] as const;
 
 export interface Counters {
-  readonly applied: Pick<StoreMeta, "appliedIndex" | "appliedTerm" | "clusterId">;
+  readonly applied: Pick<StoreMeta, "appliedIndex" | "appliedTerm" | "clusterId" | "configuration">;
   readonly history: HistoryMeta;
 }
 

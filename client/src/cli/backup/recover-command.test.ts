@@ -2,9 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { SurvivorReport } from "@rstore/proto/backup/restore-stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../../testing/cli-run.ts";
-import { extentText, planRecovery } from "./recover-command.ts";
+import { extentText, lossLines, planRecovery } from "./recover-command.ts";
 
 vi.mock("node:fs/promises", { spy: true });
 
@@ -115,6 +116,14 @@ test("a plan does not promise entries that a snapshot has superseded", () => {
   const whole = survivor("a", ["a", "b"]);
   expect(extentText(whole)).toBe("everything up to index 10 of term 2");
   expect(extentText({ ...whole, unfinishedIndex: 8 })).toMatch(/^everything up to revision 5\. .* entry 8/);
+});
+
+test("a plan for a member that has not caught up says so, and does not name its outdated voters", () => {
+  const text = (one: SurvivorReport): string => lossLines(planRecovery([one])).join(" ");
+  expect(text(survivor("a", three))).toContain("members b and c");
+  const behind = text({ ...survivor("d", three), isCatchingUp: true });
+  expect(behind).toMatch(/\/disks\/d .* had not caught up.* no member of the old cluster/);
+  expect(behind).not.toContain("b and c");
 });
 
 test("a user who may not read the folder of an interrupted recovery is not told that there is no data", async () => {

@@ -257,11 +257,8 @@ function absentVoters(chosen: SurvivorReport, survivors: readonly SurvivorReport
   return votersOf(chosen).filter((voter) => !survivors.some(({ memberId }) => memberId === voter));
 }
 
-async function planText(
-  io: CliIo,
-  { id, chosen, survivors }: RecoveryPlan,
-  flags: RecoverFlags,
-): Promise<string> {
+async function planText(io: CliIo, plan: RecoveryPlan, flags: RecoverFlags): Promise<string> {
+  const { id, chosen, survivors } = plan;
   const rows = survivors.map((survivor) => [
     survivor.dataDir,
     survivor.memberId,
@@ -271,17 +268,30 @@ async function planText(
     String(survivor.keys),
     survivor.time ?? "-",
   ]);
-  const lost = absentVoters(chosen, survivors);
-  const [disk, neverStart] =
-    lost.length === 1 ? ["its disk", "it never starts"] : ["one of their disks", "they never start"];
   return [
     await table(["folder", "member", "term", "index", "revision", "keys", "last write"], rows),
     "",
     `Plan ${id}: create a new cluster from ${chosen.dataDir}, with ${extentText(chosen)}.`,
-    `Whatever ${plural(lost.length, "member")} ${list.format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
-    `If ${disk} can be brought back, do that instead; an old copy of a disk does not count. Otherwise make sure that ${neverStart} again, and run`,
+    ...lossLines(plan),
     `  $ ${typedCommand("rstore recover", io.env)} ${survivors.map(({ dataDir }) => shellWord(dataDir)).join(" ")} ${optionsText(flags)} --confirm ${id}`,
   ].join("\n");
+}
+
+/** What the plan loses, and what to do before it is confirmed. */
+export function lossLines({ chosen, survivors }: RecoveryPlan): readonly string[] {
+  if (chosen.isCatchingUp) {
+    return [
+      `Warning: ${chosen.dataDir} belongs to a new member that had not caught up. It may lack most of the data, and have outdated users and rights.`,
+      "Prefer the disk of another member, a backup, or a salvage of a damaged disk. Otherwise make sure that no member of the old cluster starts again, and run",
+    ];
+  }
+  const lost = absentVoters(chosen, survivors);
+  const [disk, neverStart] =
+    lost.length === 1 ? ["its disk", "it never starts"] : ["one of their disks", "they never start"];
+  return [
+    `Whatever ${plural(lost.length, "member")} ${list.format(lost)} acknowledged after that is lost, and nobody can say what it was.`,
+    `If ${disk} can be brought back, do that instead; an old copy of a disk does not count. Otherwise make sure that ${neverStart} again, and run`,
+  ];
 }
 
 export function extentText({ lastIndex, lastTerm, unfinishedIndex, revision }: SurvivorReport): string {
