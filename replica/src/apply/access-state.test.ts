@@ -181,6 +181,39 @@ test("the user root keeps its role while access control is on", () => {
   }
 });
 
+test.each<[AccessChange, string]>([
+  [{ action: "add-user", user: "alice", password: "other" }, "user-exists"],
+  [{ action: "set-password", user: "bob", password: "hash" }, "user-not-found"],
+  [{ action: "delete-user", user: "bob" }, "user-not-found"],
+  [{ action: "grant-role", user: "bob", role: "writer" }, "user-not-found"],
+  [{ action: "grant-role", user: "alice", role: "reader" }, "role-not-found"],
+  [{ action: "revoke-role", user: "alice", role: "root" }, "role-not-granted"],
+  [{ action: "add-role", role: "writer" }, "role-exists"],
+  [{ action: "delete-role", role: "reader" }, "role-not-found"],
+  [{ action: "delete-role", role: "root" }, "root-needed"],
+  [{ action: "delete-issuer", issuer: "https://issuer.example" }, "issuer-not-found"],
+])("the change %j is refused with %s", (change, problem) => {
+  const member = securedMember();
+  const result = member.apply({ type: "access", change, ...by(member, "root") });
+  expect(result).toEqual({ type: "refused", refusal: { reason: "access", problem } });
+});
+
+test("a new role with the name of a deleted one gives no rights to the users of the deleted one", () => {
+  const member = securedMember();
+  for (const change of [
+    { action: "delete-role", role: "writer" },
+    { action: "add-role", role: "writer" },
+    {
+      action: "grant-keys",
+      role: "writer",
+      permission: { right: "write", start: bytes("b"), end: undefined },
+    },
+  ] as const) {
+    expect(member.apply({ type: "access", change, ...by(member, "root") })).toMatchObject({ type: "access" });
+  }
+  expect(reasonOf(member, { ...put("b"), ...by(member, "alice") })).toBe("permission-denied");
+});
+
 test("access control needs an administrator", () => {
   const member = new TestMember();
   const refused = (problem: string) => ({ type: "refused", refusal: { reason: "access", problem } });

@@ -2,6 +2,8 @@ import { describe, expect, test, vi } from "vitest";
 import {
   DELETE_STEP_MAX_KEYS,
   ENTRY_RESULT_MAX_BYTES,
+  SESSION_MAX_ANSWERS,
+  SESSIONS_MAX,
   TURN_CHANGE_BYTES,
   TURN_MAX_RECORDS,
   TXN_DELETE_MAX_KEYS,
@@ -534,6 +536,36 @@ describe("a session", () => {
     });
     expect(member.apply(put("a", "1", request(3)))).toMatchObject({ revision: 3n });
     expect(member.applier.store.revision).toBe(5n);
+  });
+
+  test("keeps its results if it is opened a second time", () => {
+    const member = new TestMember();
+    member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
+    const first = member.apply(put("a", "1", request(1)));
+    member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
+    expect(member.apply(put("a", "1", request(1)))).toEqual(first);
+  });
+
+  test("is refused at the limit of sessions, until another one is closed", () => {
+    const member = new TestMember();
+    const open = (id: number) => member.apply({ type: "session-open", session: BigInt(id), ttlMs: 1000 });
+    for (let id = 1; id < SESSIONS_MAX; id++) open(id);
+    expect(open(SESSIONS_MAX)).toMatchObject({ type: "session-open" });
+    expect(open(SESSIONS_MAX + 1)).toMatchObject({
+      refusal: { subject: "sessions_max", limit: SESSIONS_MAX },
+    });
+    member.apply({ type: "session-close", session: 1n });
+    expect(open(SESSIONS_MAX + 1)).toMatchObject({ type: "session-open" });
+  });
+
+  test("drops its oldest results at the limit, and refuses their writes instead of applying them again", () => {
+    const member = new TestMember();
+    member.apply({ type: "session-open", session: 9n, ttlMs: 1000 });
+    const write = (sequence: number) => member.apply(put("a", "1", request(sequence)));
+    for (let sequence = 1; sequence <= SESSION_MAX_ANSWERS; sequence++) write(sequence);
+    expect(write(1)).toMatchObject({ type: "put", revision: 2n });
+    write(SESSION_MAX_ANSWERS + 1);
+    expect(write(1)).toMatchObject({ refusal: { reason: "request-forgotten" } });
   });
 
   test("refuses another write with a used sequence", () => {
