@@ -55,6 +55,31 @@ test("a deletion that fails halfway leaves no increment without its full copy", 
   expect(await revisions()).toEqual([10, 30, 40]);
 });
 
+test("a full copy that an increment needs is kept, even if another cluster has a copy of the same revision", async () => {
+  const { folder, target, revisions } = await twoChains();
+  const { name } = (await target.list())[0]!;
+  await writeBackup(target, { clusterId: "00000000000000c2", afterRevision: 0, revision: 10, timeMs: 11 });
+  expect(await runCli(["backup", "delete", folder, name])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("can't be restored without these backups"),
+  });
+  expect(await revisions()).toEqual([10, 20, 30, 40, 10]);
+});
+
+test("the full copy of a later chain is kept while its increment needs it", async () => {
+  const { folder, target, revisions } = await twoChains();
+  const { name } = (await target.list()).find(({ revision }) => revision === 30)!;
+  expect(await runCli(["backup", "delete", folder, name])).toMatchObject({ code: 2 });
+  expect(await revisions()).toEqual([10, 20, 30, 40]);
+});
+
+test("names together with --keep are refused, because --keep would delete other backups", async () => {
+  const { folder, target, revisions } = await twoChains();
+  const { name } = (await target.list()).at(-1)!;
+  expect(await runCli(["backup", "delete", folder, name, "--keep", "1h"])).toMatchObject({ code: 2 });
+  expect(await revisions()).toEqual([10, 20, 30, 40]);
+});
+
 const keys = { a: Buffer.alloc(32, 1), b: Buffer.alloc(32, 2), none: undefined };
 
 // Each backup is "afterRevision-revision:key". The last one, and those marked as new, are within the time of --keep.
