@@ -120,7 +120,7 @@ export function planLostMajority(view: View): Outcome {
   if (confirmed !== recovery.plan) {
     const other = confirmed === undefined ? "" : `, and not ${confirmed}`;
     const message = `${what}. The store can go on with the disk in slot ${recovery.slot}: see status.recovery. Nothing happens until spec.recover.plan is ${recovery.plan}${other}`;
-    return { findings: [majorityLost(message)] };
+    return { findings: [majorityLost([message, ...warnOfNewMember(view, recovery)].join(". "))] };
   }
   if (lost.length > 0) {
     const reason = "its disk is lost, and must not come back as a part of the old cluster";
@@ -134,6 +134,15 @@ export function planLostMajority(view: View): Outcome {
   // The recovery goes on even if `spec.recover` is removed, so the status keeps all that it needs.
   const started = { ...recovery, startedTime, ...(raiseRevision !== undefined && { raiseRevision }) };
   return { steps: [{ kind: "recordRecovery", recovery: started, reason }], findings: [recovering(reason)] };
+}
+
+/** A member that was added shortly before the loss may have only the start of the log. */
+function warnOfNewMember(view: View, { slot, disks }: RecoveryStatus): readonly string[] {
+  const { memberId } = disks.find((disk) => disk.slot === slot)!;
+  if (recordedVoters(view).some(({ id }) => id === memberId)) return [];
+  return [
+    "This disk belongs to a new member that status.members does not list as a voter. It may lack most of the data: prefer a backup (docs/guide/backup.md)",
+  ];
 }
 
 function replaceDisk({ index: slot, claim, replica, ...rest }: Slot, reason: string): readonly Step[] {

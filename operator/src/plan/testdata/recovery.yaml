@@ -682,3 +682,22 @@ conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
   Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 1 need version 0.2.0 or later (spec.version)"
+---
+title: "a plan with the disk of a learner warns that it may lack data"
+given:
+  spec: { replicas: 3, recover: {} }
+  status:
+    members:
+      - { id: a, name: store-0, slot: 0, role: Leader, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b, name: store-1, slot: 1, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: c, name: store-2, slot: 2, role: Follower, caughtUp: true, health: Healthy, since: "1970-01-01T02:30:00.000Z" }
+      - { id: b2, name: store-1, slot: 1, role: Learner, caughtUp: false, health: CatchingUp, since: "1970-01-01T02:40:00.000Z" }
+  slots:
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+    - { says: leaderless b2 60 1@12 }
+    - { says: silent 60, replica: Unschedulable, local: true, node: gone }
+steps: []
+conditions:
+  Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0 (Unschedulable), slot 1, slot 2 (Unschedulable)"
+  Progressing: "Unknown NotObserved: no member answered the operator with a majority"
+  Degraded: "True MajorityLost: the disks of 3 of 3 voters are lost, and with them the majority. The store can go on with the disk in slot 1: see status.recovery. Nothing happens until spec.recover.plan is b2-1-12. This disk belongs to a new member that status.members does not list as a voter. It may lack most of the data: prefer a backup (docs/guide/backup.md)"
