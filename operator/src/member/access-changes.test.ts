@@ -57,6 +57,14 @@ it("rights come before access control is switched on, so that no permitted calle
   ]);
 });
 
+it.each([{ issuer: "https://former" }, { audience: "former.shop" }])(
+  "the issuer is set again if the store has the same keys with %j",
+  (former) => {
+    const issuers = [{ ...issuer, ...former }];
+    expect(changes({}, { enabled: true, users: [root], issuers })).toEqual([["setIssuer", issuer]]);
+  },
+);
+
 it("rights to the same keys add up", () => {
   const keys = [
     { right: "Read", prefix: "app/" },

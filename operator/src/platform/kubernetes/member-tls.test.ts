@@ -95,6 +95,17 @@ it.each<[string, World, TlsMode]>([
     { template: "required", pods: ["required", "required"], image: "registry.example/mine:stable" },
     "required",
   ],
+  [
+    "plain pods without their StatefulSet get it as optional first",
+    { wants: "Required", pods: ["off"] },
+    "optional",
+  ],
+  ["pods without their StatefulSet keep requiring it", { pods: ["required"] }, "required"],
+  [
+    "a plain store without pods gets it as optional first",
+    { wants: "Required", template: "off" },
+    "optional",
+  ],
   ["pods without their StatefulSet decide as well", { pods: ["off", "off", "off"] }, "off"],
   [
     "a change that nobody asks for any more is finished",

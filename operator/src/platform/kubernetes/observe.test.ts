@@ -118,6 +118,16 @@ it.each([
   expect(slot.claim?.isEmpty).toBe(isEmpty);
 });
 
+it.each([
+  ["Bound", false],
+  ["Lost", true],
+])("a claim with a volume is never empty, and is lost only in the phase Lost: %s", async (phase, isLost) => {
+  const client = new FakeKubeClient();
+  await client.create({ apiVersion: "v1", kind: "PersistentVolume", metadata: { name: "pv" } });
+  const slot = await slotOf({ client, claim: { ...claim, status: { phase } } });
+  expect([slot.claim?.isEmpty, slot.claim?.lost]).toEqual([undefined, isLost]);
+});
+
 function podOn(nodeName: string | undefined, ready = false): V1Pod {
   return {
     metadata: { name: "demo-0", uid: "p-0" },

@@ -13,6 +13,7 @@ it.each<[terms: V1NodeSelectorTerm[], isFitting: boolean, selector: string]>([
   [[term("zone", "In", "z0")], false, "zone in (z0)"],
   [[term("rack", "In", "r1")], false, "rack in (r1)"],
   [[term("zone", "NotIn", "z1")], false, "zone notin (z1)"],
+  [[term("zone", "NotIn", "z0")], true, "zone notin (z0)"],
   [[term("rack", "NotIn", "r1")], true, "rack notin (r1)"],
   [[term("zone", "Exists")], true, "zone"],
   [[term("rack", "Exists")], false, "rack"],
@@ -21,6 +22,7 @@ it.each<[terms: V1NodeSelectorTerm[], isFitting: boolean, selector: string]>([
   [[term("size", "Gt", "6")], true, ""],
   [[term("size", "Gt", "7")], false, ""],
   [[term("size", "Lt", "8")], true, ""],
+  [[term("size", "Lt", "7")], false, ""],
   [[term("rack", "Lt", "8")], false, ""],
   [[{ matchFields: [{ key: "metadata.name", operator: "In", values: ["n1"] }] }], true, ""],
   [[{ matchFields: [{ key: "metadata.name", operator: "In", values: ["n2"] }] }], false, ""],
@@ -86,6 +88,7 @@ it("a volume is local when each of its terms names nodes, whatever else it requi
   expect(isLocal(volume([host!, named]))).toBe(true);
   expect(isLocal(volume([host!, zone!]))).toBe(false);
   expect(isLocal(volume([term("kubernetes.io/hostname", "Exists")]))).toBe(false);
+  expect(isLocal(volume([{ matchFields: [{ ...named.matchFields[0]!, operator: "NotIn" }] }]))).toBe(false);
   expect(isLocal(volume([]))).toBe(false);
 });
 
