@@ -58,17 +58,16 @@ function swapVoters(goal: Goal): Outcome {
   });
   if (lost.length === 0) return {};
   const old = lost.map(({ voter }) => voter.id);
-  const message = `the disks of ${describeMembers(view, old)} are lost`;
+  const owners = describeMembers(view, old);
+  const message = old.length === 1 ? `the disk of ${owners} is lost` : `the disks of ${owners} are lost`;
   if (view.input.spec.replacementMode === "Manual") return { findings: [manual(message)] };
   const swaps = lost.filter(({ voter, newcomer }) => !voter.active && isReadyLearner(view, newcomer));
   const replaced = new Map(swaps.map(({ voter, newcomer }) => [voter.id, newcomer]));
   const reason = `replace ${swaps.map(({ voter, newcomer }) => `${voter.id} by ${newcomer} (${describeSlot(view.slotOf(newcomer))})`).join(", ")}`;
   const target = view.voters.map(({ id }) => replaced.get(id) ?? id);
   const proposal = swaps.length > 0 ? proposeVoters(view, target, reason) : undefined;
-  const finding: Finding = trouble(
-    "Replacing",
-    proposal === undefined ? `${message}; new members are catching up` : reason,
-  );
+  const waiting = old.length === 1 ? "a new member is catching up" : "new members are catching up";
+  const finding: Finding = trouble("Replacing", proposal === undefined ? `${message}; ${waiting}` : reason);
   return { proposal, findings: [finding] };
 }
 

@@ -215,7 +215,7 @@ steps:
 conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: b2 (slot 1); replicas are being started; the process of slot 0 is starting"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
 ---
 title: "one of three copies is deleted: a copy that does not answer is still kept"
 given:
@@ -281,7 +281,7 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: c2 (slot 2)"
-  Degraded: "True Replacing: the disks of c (slot 2) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of c (slot 2) is lost; a new member is catching up"
 ---
 title: "a member is started although it is above the wanted slots and the status does not list it"
 given:

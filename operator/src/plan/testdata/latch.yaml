@@ -143,7 +143,7 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: b2 (slot 1)"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
 ---
 title: "a member is back before its claim was deleted: the latch is cleared after two minutes"
 given:

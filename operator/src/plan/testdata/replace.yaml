@@ -66,7 +66,7 @@ steps:
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: b2 (slot 1)"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
 ---
 title: "blank disk: the replacement waits until the newcomer has caught up"
 given:
@@ -79,8 +79,8 @@ steps:
   - "setBudget 2 of 0 2 # evictions must leave 2 of the voters in slots 0, 2"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+  Progressing: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
 ---
 title: "blank disk: the newcomer replaces the old member in one joint change (E11)"
 given:
@@ -116,6 +116,22 @@ conditions:
   Progressing: "True Replacing: replace b by b2 (slot 1), d by d2 (slot 3)"
   Degraded: "True Replacing: replace b by b2 (slot 1), d by d2 (slot 3)"
 ---
+title: "two blank disks of five: the status names both while their new members catch up"
+given:
+  configuration: { voters: a b c d e, learners: b2 d2, dead: b d b2 d2 }
+  slots:
+    - { says: member a }
+    - { says: member b2 }
+    - { says: member c }
+    - { says: member d2 }
+    - { says: member e }
+steps:
+  - "setBudget 3 of 0 2 4 # evictions must leave 3 of the voters in slots 0, 2, 4"
+conditions:
+  Available: "True Serving: 3 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the disks of b (slot 1), d (slot 3) are lost; new members are catching up"
+  Degraded: "True Replacing: the disks of b (slot 1), d (slot 3) are lost; new members are catching up"
+---
 title: "blank disk: the old member is kept while the leader hears of it"
 given:
   configuration: { voters: a b c, learners: b2 }
@@ -127,8 +143,8 @@ steps:
   - "setBudget 2 of 0 2 # evictions must leave 2 of the voters in slots 0, 2"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Progressing: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up"
+  Progressing: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
 ---
 title: "Manual: a blank disk is only reported"
 given:
@@ -142,7 +158,7 @@ steps:
   - "setBudget 2 of 0 2 # evictions must leave 2 of the voters in slots 0, 2"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True ReplacementManual: the disks of b (slot 1) are lost. Nothing is done about it, since spec.replacement.mode is Manual"
+  Degraded: "True ReplacementManual: the disk of b (slot 1) is lost. Nothing is done about it, since spec.replacement.mode is Manual"
 ---
 title: "the only disk is blank: the data is lost, and nothing is bootstrapped (B3)"
 given:
@@ -1072,7 +1088,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: x (slot 1)"
-  Degraded: "True Replacing: the disks of b (slot 1) are lost; new members are catching up; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up; the volume of slot 2 was deleted while in use: its member is replaced when slot 1 has a live voter again"
 ---
 title: "of five voters, one on a deleted claim is replaced while the node of another one is unreachable"
 given:

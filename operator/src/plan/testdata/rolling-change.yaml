@@ -194,7 +194,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slot 4"
-  Degraded: "True Replacing: the disks of e (slot 4) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of e (slot 4) is lost; a new member is catching up"
 ---
 title: "a rolling change waits for a lost voter whose slot has another disk (E8)"
 given:
@@ -402,7 +402,7 @@ steps:
 conditions:
   Available: "True Serving: 4 of 5 voters are alive and caught up"
   Progressing: "True RollingWaits: the rolling change waits until every member is ready and has caught up: slots 1, 4"
-  Degraded: "True Replacing: the disks of e (slot 4) are lost; new members are catching up"
+  Degraded: "True Replacing: the disk of e (slot 4) is lost; a new member is catching up"
 ---
 title: "two members: the follower is deleted, since no budget could allow an eviction"
 given:

@@ -112,7 +112,7 @@ steps:
 conditions:
   Available: "True Serving: 3 of 5 voters are alive and caught up"
   Progressing: "True ChangingMembers: add learners: a2 (slot 0); the process of slot 1 runs, but does not answer"
-  Degraded: "True Replacing: the disks of a (slot 0) are lost; new members are catching up; the scale-in to 3 replicas waits until enough of the remaining members are alive and caught up (missing: a (slot 0), b (slot 1))"
+  Degraded: "True Replacing: the disk of a (slot 0) is lost; a new member is catching up; the scale-in to 3 replicas waits until enough of the remaining members are alive and caught up (missing: a (slot 0), b (slot 1))"
 ---
 title: "dead members in lower slots are replaced first: the newcomer gets the vote"
 given:
@@ -278,7 +278,7 @@ steps:
   - "setBudget 3 of 1 2 # no voter may be evicted for now"
 conditions:
   Available: "True Serving: 2 of 3 voters are alive and caught up"
-  Degraded: "True ReplacementManual: the disks of a (slot 0) are lost. Nothing is done about it, since spec.replacement.mode is Manual; the scale-in to 1 replica waits until enough of the remaining members are alive and caught up (missing: a (slot 0))"
+  Degraded: "True ReplacementManual: the disk of a (slot 0) is lost. Nothing is done about it, since spec.replacement.mode is Manual; the scale-in to 1 replica waits until enough of the remaining members are alive and caught up (missing: a (slot 0))"
 ---
 title: "Delete: the claim of a member is kept, even without a process (E1)"
 given:
