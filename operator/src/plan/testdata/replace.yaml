@@ -187,6 +187,25 @@ conditions:
   Progressing: "True Replacing: the disk of b in slot 1 is lost: it was out of reach past the deadline; a new one is created"
   Degraded: "True Replacing: the disk of b in slot 1 is lost: it was out of reach past the deadline; a new one is created"
 ---
+title: "two local volumes of five are lost: the second claim is deleted while the first new member catches up"
+given:
+  configuration: { voters: a b c d e, learners: b2, dead: b d b2 }
+  slots:
+    - { says: member a }
+    - { says: member b2 }
+    - { says: member c }
+    - { says: silent 601, local: true, node: gone }
+    - { says: member e }
+steps:
+  - "setBudget 3 of 0 2 3 4 # evictions must leave 3 of the voters in slots 0, 2, 3, 4"
+  - "latch DeleteClaim slot 3 claim-3 @10 # the disk of d in slot 3 is lost: it was out of reach past the deadline; a new one is created"
+  - "deleteClaim 3 claim-3 # the disk of d in slot 3 is lost: it was out of reach past the deadline; a new one is created"
+  - "restartSlot 3 pod-3 force # the disk of d in slot 3 is lost: it was out of reach past the deadline; a new one is created"
+conditions:
+  Available: "True Serving: 3 of 5 voters are alive and caught up"
+  Progressing: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up"
+  Degraded: "True Replacing: the disk of b (slot 1) is lost; a new member is catching up; the disk of d in slot 3 is lost: it was out of reach past the deadline; a new one is created"
+---
 title: "lost node with a network disk that no node can attach: the claim is kept, and a person has to decide"
 given:
   configuration: { voters: a b c, dead: b }
