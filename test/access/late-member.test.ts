@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AccessChange } from "@rstore/replica/internal/apply/access-change";
 import type { AccessState } from "@rstore/replica/internal/apply/access-state";
-import { decodeMemberRecords } from "@rstore/replica/internal/apply/member-records";
 import { GuardedReplica } from "@rstore/replica/internal/guard/guarded-replica";
 import { Identities } from "@rstore/replica/internal/guard/identities";
 import { replicaOf } from "@rstore/replica/internal/rpc/member-harness";
@@ -59,8 +58,7 @@ it("a new member refuses serializable reads and watches until it has applied the
 
   // The member replays entries from before its addition. A later one may switch access control on.
   const { members } = lone.member.machine.applier;
-  const others = members.records.map((record) => ({ ...record, id: record.id ^ 1n }));
-  const replaying = vi.spyOn(members, "records", "get").mockReturnValue(others);
+  const replaying = vi.spyOn(members, "wasAdded").mockReturnValue(false);
   await expect(read("serializable")).rejects.toMatchObject({ reason: "not-ready" });
   await expect(watch()).rejects.toMatchObject({ reason: "not-ready" });
   expect(await read("linearizable")).toBe("served");
@@ -78,7 +76,6 @@ it("a member that has lost its store refuses serializable reads until it has rep
   // The commit index reaches the disk only with the next write, so two writes are needed.
   await write();
   await write();
-  const { configuration } = before.member.machine.applier.members;
   await before.close();
   rmSync(join(path, "store"), { recursive: true });
 
@@ -88,9 +85,7 @@ it("a member that has lost its store refuses serializable reads until it has rep
   onTestFinished(() => lone.close());
   const { members } = lone.member.machine.applier;
   // Pretends that the entry that added the member is applied, so that only the lost store causes the refusal.
-  vi.spyOn(members, "records", "get").mockReturnValue(
-    decodeMemberRecords(configuration!.configuration.context),
-  );
+  vi.spyOn(members, "wasAdded").mockReturnValue(true);
   const api = new GuardedReplica(replicaOf(lone), identitiesOf("alice"));
   const read = (consistency: ReadOptions["consistency"]) =>
     api.read({ consistency, minRevision: 0n, deadlineMs: soon() }, () => "served");
