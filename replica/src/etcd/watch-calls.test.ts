@@ -81,12 +81,19 @@ it("sends earlier events some time after the response, because clients lose what
 });
 
 /** The responses of a member whose guard refuses the watch with `error`. */
-function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[] = [], call = {}) {
+function refusedStream(
+  error: ReplicaError,
+  leaderId: bigint,
+  problems: string[] = [],
+  call = {},
+  guard = {},
+) {
   let next = Promise.withResolvers<unknown>();
   const stream = {
     add() {
       throw error;
     },
+    ...guard,
     insert: (note: unknown) => next.resolve({ type: "note", note }),
     async next() {
       const output = await next.promise;
@@ -107,6 +114,21 @@ function refusedStream(error: ReplicaError, leaderId: bigint, problems: string[]
 }
 
 const refusedWatch = (...member: Parameters<typeof refusedStream>) => refusedStream(...member).next();
+
+it("a watch is judged only after the member has the newest rights, because its right may just have been granted", async () => {
+  const newest = Promise.withResolvers<void>();
+  const guard = {
+    awaitRights: vi.fn(() => newest.promise),
+    add: vi.fn(() => {
+      throw permissionDenied();
+    }),
+  };
+  const response = refusedWatch(permissionDenied(), 1n, [], {}, guard);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(guard.add).not.toHaveBeenCalled();
+  newest.resolve();
+  expect(await response).toMatchObject({ value: { canceled: true } });
+});
 
 it.each([
   ["Unavailable", "invalid auth token", loginEnded()],

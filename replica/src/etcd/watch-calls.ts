@@ -7,6 +7,8 @@ import {
   type WatchRequest,
   type WatchResponse,
 } from "@rstore/proto/etcd/rpc";
+import type { KeyRange } from "../mvcc/types.ts";
+import { isOfAccess, rightsUncertain } from "../runtime/access-errors.ts";
 import { ReplicaError, type WatchStream } from "../runtime/replica-api.ts";
 import type { WatchEvent } from "../watch/watch.ts";
 import type { WatchOutput } from "../watch/watch-call.ts";
@@ -20,20 +22,10 @@ import { countRefusedToken } from "./repeated-tokens.ts";
 /** The watch id of responses that don't belong to a single watch. */
 const NO_WATCH = -1n;
 
-function isOfAccess({ reason }: ReplicaError): boolean {
-  return reason === "permission-denied" || reason === "unauthenticated";
-}
-
 /** Clients look for the whole text that Go has for an error of access control. */
 function cancelReasonOf(error: ReplicaError): string {
   const { code, rawMessage } = etcdErrorFrom(error);
   return isOfAccess(error) ? `rpc error: code = ${Code[code]} desc = ${rawMessage}` : rawMessage;
-}
-
-function rightsUncertain(): ReplicaError {
-  const message =
-    "this member has no leader or is behind, and knows no right of the caller to watch these keys: ask another one, or wait";
-  return new ReplicaError("not-ready", message);
 }
 
 /** So many watches whose history was compacted keep their ids. */
@@ -185,8 +177,10 @@ class WatchSession {
         this.#room = Promise.withResolvers();
         await this.#room.promise;
       }
-      if (request.case === "createRequest") this.#create(request.value);
-      else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
+      if (request.case === "createRequest") {
+        await this.#stream.awaitRights?.(rangeOf(request.value));
+        this.#create(request.value);
+      } else if (request.case === "cancelRequest") this.#cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.#stream.requestProgress();
     }
     this.#hasAllRequests = true;
@@ -198,7 +192,7 @@ class WatchSession {
       this.#refuse(etcdError("compacted").rawMessage);
       return;
     }
-    const range = keyRangeFrom(request.key.length === 0 ? FIRST_KEY : request.key, request.rangeEnd);
+    const range = rangeOf(request);
     if (range.end !== undefined && range.end.length > 0 && Buffer.compare(range.start, range.end) >= 0) {
       this.#refuse("mvcc: watcher range is empty");
       return;
@@ -357,6 +351,10 @@ class WatchSession {
       ...fields,
     };
   }
+}
+
+function rangeOf({ key, rangeEnd }: WatchCreateRequest): KeyRange {
+  return keyRangeFrom(key.length === 0 ? FIRST_KEY : key, rangeEnd);
 }
 
 /** The number of events from the beginning that fit into a fragment. The first one always does. */

@@ -1,7 +1,13 @@
 import { needsNoUser, type ReadAction } from "../access/needs.ts";
 import type { AccessRefusal, AccessState } from "../apply/access-state.ts";
 import type { Caller, WriteOperation } from "../apply/operation.ts";
-import { permissionDenied, stillReplaying, usersMissing } from "../runtime/access-errors.ts";
+import {
+  isOfAccess,
+  permissionDenied,
+  rightsUncertain,
+  stillReplaying,
+  usersMissing,
+} from "../runtime/access-errors.ts";
 import { noLeaderError } from "../runtime/membership.ts";
 import type { Replica } from "../runtime/replica.ts";
 import {
@@ -25,6 +31,9 @@ import type { Audit } from "./audit.ts";
 import { GuardedReads, judge, type Noted, refuse } from "./guarded-reads.ts";
 import { GuardedWatches } from "./guarded-watches.ts";
 import type { IdentifiedCaller, Identities } from "./identities.ts";
+
+/** How long a watch waits for the newest rules. The client library leaves a member that is silent for 9 s. */
+const RULES_WAIT_MS = 3_000;
 
 type Requests = readonly RequestContext[] | undefined;
 
@@ -218,15 +227,47 @@ export class GuardedReplica implements ReplicaApi {
     refuse(this.#rules, await this.#identifyUser(requests), { type: "inspect" });
   }
 
+  /** Clients give up a refused watch. So a refusal is final only when this member has applied the newest rules. */
   async watch<Note = never>(
     wanted: WatchRequest,
     { requests }: Pick<CallOptions, "requests">,
   ): Promise<WatchStream<Note>> {
     this.#refuseWhileReplaying();
+    const catchUp = () => this.#catchUp(requests);
+    const isUncertain = !(await this.#mayWatch(wanted, requests)) && !(await catchUp());
     const caller = await this.#callerOrError(requests);
     const known = caller instanceof ReplicaError ? undefined : caller;
-    const options = { rules: () => this.#rules, caller, noted: this.#noted(requests, known) };
-    return new GuardedWatches(() => this.#replica.watch<Note>(wanted), wanted.targets, options);
+    const options = { rules: () => this.#rules, caller, noted: this.#noted(requests, known), catchUp };
+    try {
+      return new GuardedWatches(() => this.#replica.watch<Note>(wanted), wanted.targets, options);
+    } catch (thrown) {
+      throw isUncertain && thrown instanceof ReplicaError && isOfAccess(thrown) ? rightsUncertain() : thrown;
+    }
+  }
+
+  /** Writes nothing to the audit log. */
+  async #mayWatch({ targets }: WatchRequest, requests: Requests): Promise<boolean> {
+    if (targets.length === 0 || this.#rules?.isEnabled !== true) return true;
+    try {
+      const caller = await this.#callerOf(requests);
+      for (const { range } of targets) refuse(this.#rules, caller, { type: "read", ...range });
+      return true;
+    } catch (thrown) {
+      if (!(thrown instanceof ReplicaError)) throw thrown;
+      return false;
+    }
+  }
+
+  /** Returns false if this member could not apply the newest rules in time. */
+  #catchUp(requests: Requests): Promise<boolean> {
+    const deadlineMs = performance.now() + RULES_WAIT_MS;
+    const newest = {
+      ...(requests && { requests }),
+      deadlineMs,
+      consistency: "linearizable",
+      minRevision: 0n,
+    } as const;
+    return this.#replica.read(newest, () => true).catch(() => false);
   }
 
   #noted(requests: Requests, caller: Caller | undefined): Noted | undefined {

@@ -12,6 +12,8 @@ interface GuardedWatchesOptions {
    */
   readonly caller: IdentifiedCaller | ReplicaError | undefined;
   readonly noted: Noted | undefined;
+  /** Waits for some time until this member has applied the newest rules. */
+  readonly catchUp: () => Promise<unknown>;
 }
 
 /**
@@ -80,6 +82,12 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
 
   insert(note: Note): void {
     this.#stream.insert(note);
+  }
+
+  awaitRights(range: KeyRange): Promise<unknown> | undefined {
+    const { rules, caller, catchUp } = this.#options;
+    if (caller instanceof ReplicaError) return undefined;
+    return rules()?.refusal(caller, { type: "read", ...range }) === undefined ? undefined : catchUp();
   }
 
   add(target: WatchRequestTarget): void {

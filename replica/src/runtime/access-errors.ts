@@ -1,5 +1,9 @@
 import { ReplicaError } from "./replica-api.ts";
 
+export function isOfAccess({ reason }: ReplicaError): boolean {
+  return reason === "permission-denied" || reason === "unauthenticated";
+}
+
 export function permissionDenied(missing = "do this"): ReplicaError {
   const message = `the user has no right to ${missing}: \`rstore user get NAME\` shows what its roles permit`;
   return new ReplicaError("permission-denied", message, { outcome: "not-applied" });
@@ -17,6 +21,12 @@ export function loginEnded(): ReplicaError {
 export function loginTooNew(): ReplicaError {
   const message = "this member lags behind, and does not know the login yet: ask another one, or wait";
   return new ReplicaError("not-ready", message, { outcome: "not-applied", detail: { subject: "token" } });
+}
+
+export function rightsUncertain(): ReplicaError {
+  const message =
+    "this member has no leader or is behind, and knows no right of the caller to watch these keys: ask another one, or wait";
+  return new ReplicaError("not-ready", message);
 }
 
 export function stillReplaying(): ReplicaError {

@@ -1,0 +1,79 @@
+import { expect, test, vi } from "vitest";
+import type { AccessChange } from "../apply/access-change.ts";
+import { REPLICA } from "../apply/access-state.ts";
+import { TestMember } from "../apply/testing/test-member.ts";
+import type { Replica } from "../runtime/replica.ts";
+import { ReplicaError } from "../runtime/replica-api.ts";
+import type { RequestContext } from "../runtime/request-context.ts";
+import { GuardedReplica } from "./guarded-replica.ts";
+import { Identities } from "./identities.ts";
+
+const range = { start: Buffer.from("a"), end: undefined };
+const target = { id: 1, range, previous: false, puts: true, deletes: true, start: undefined };
+const addAnn: AccessChange = { action: "add-user", user: "ann", password: "" };
+const grantAnn: AccessChange = { action: "grant-role", user: "ann", role: "root" };
+
+/** A member that has applied some changes of access. A linearizable read waits until it has applied the later ones. */
+function follower(applied: readonly AccessChange[], later: readonly AccessChange[]) {
+  const member = new TestMember();
+  const apply = (changes: readonly AccessChange[]): void => {
+    for (const change of changes) member.apply({ type: "access", change, caller: REPLICA });
+  };
+  apply([
+    { action: "add-user", user: "root", password: "" },
+    { action: "grant-role", user: "root", role: "root" },
+    { action: "enable", tokenKey: Buffer.alloc(32) },
+    ...applied,
+  ]);
+  const read = vi.fn(async (_: unknown, now: () => unknown) => {
+    apply(later);
+    return now();
+  });
+  const replica = {
+    rules: member.applier.operations.access,
+    read,
+    watch: () => ({ add() {} }),
+  } as unknown as Replica;
+  const guarded = new GuardedReplica(replica, new Identities(replica));
+  const watchAs = (certificateName: string | undefined, targets = [target]) => {
+    const requests = [{ credentials: { certificateName } } as RequestContext];
+    return guarded.watch({ targets, progressIntervalMs: undefined, needsLeader: false }, { requests });
+  };
+  return { read, watchAs };
+}
+
+const lagging: [string, string | undefined, AccessChange[], AccessChange[]][] = [
+  ["the right", "ann", [addAnn], [grantAnn]],
+  ["the user", "ann", [], [addAnn, grantAnn]],
+  ["the end of access control", undefined, [], [{ action: "disable" }]],
+];
+
+test.each(lagging)("a watch begins at a member that has not applied %s yet", async (_, user, ...changes) => {
+  await expect(follower(...changes).watchAs(user)).resolves.toBeDefined();
+});
+
+test.each(lagging)(
+  "a member that lacks %s and can't catch up sends the watch to another member",
+  async (_, user, ...changes) => {
+    const { read, watchAs } = follower(...changes);
+    read.mockRejectedValue(new ReplicaError("deadline-exceeded", "late"));
+    await expect(watchAs(user)).rejects.toMatchObject({ reason: "not-ready" });
+  },
+);
+
+test("an open stream waits for a right that its member has not applied yet, and only then", async () => {
+  const stream = await follower([addAnn], [grantAnn]).watchAs("ann", []);
+  await stream.awaitRights!(range);
+  expect(() => stream.add(target)).not.toThrow();
+  expect(stream.awaitRights!(range)).toBeUndefined();
+});
+
+test("a member that has caught up refuses a watch without the right for good", async () => {
+  await expect(follower([addAnn], []).watchAs("ann")).rejects.toMatchObject({ reason: "permission-denied" });
+});
+
+test("a permitted watch begins without a majority", async () => {
+  const { read, watchAs } = follower([addAnn, grantAnn], []);
+  await watchAs("ann");
+  expect(read).not.toHaveBeenCalled();
+});
