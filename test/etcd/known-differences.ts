@@ -202,6 +202,14 @@ export const knownDifferences: readonly KnownDifference[] = [
     ],
   },
   {
+    call: "A write at a member that catches up, or whose disk hangs",
+    etcd: "answers when the member has applied it, or times out",
+    rstore:
+      "waits about a second to apply it, and then answers. A change of keys has its revision in the header. Other headers, such as that of LeaseGrant, serializable reads and watches without a start revision can be older. Compact with `physical` fails, although the history is compacted",
+    reason:
+      "The leader has applied the write, and the member may need minutes. Watch from the revision after that of the write.",
+  },
+  {
     call: "Put, DeleteRange, Txn, Compact at a replica that was removed, is blank or fetches its data anew",
     etcd: "a removed member ends",
     rstore: "`there is no connection available`; Range says why",

@@ -58,8 +58,8 @@ export class ElectionCalls {
 
   async resign({ leader }: ResignRequest, call: CallOptions): Promise<ResignResponse> {
     const { key, rev } = given(leader);
-    await this.#turns.leave({ key, revision: rev }, call);
-    return { $typeName: "v3electionpb.ResignResponse", header: this.#header() };
+    const { header } = await this.#turns.leave({ key, revision: rev }, call);
+    return { $typeName: "v3electionpb.ResignResponse", header: header! };
   }
 
   /** Yields the present leader, then each value that it proclaims, and then the following leaders. */

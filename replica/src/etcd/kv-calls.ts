@@ -135,11 +135,14 @@ export class KvCalls {
   async compact({ revision, physical }: CompactionRequest, call: CallOptions): Promise<CompactionResponse> {
     if (revision <= 0n) throw etcdError("compacted");
     await this.#writes.one({ type: "compact", revision }, call).catch(failWrite);
-    // A follower waits until it has applied the revision of a forwarded write. A compaction has no revision, so the
-    // follower needs a read to wait for it.
-    await tracedRead(this.#parts.api, { ...call, consistency: "linearizable", minRevision: 0n }, () => {});
-    if (physical) await this.#parts.api.historyRemoved(call);
-    return { $typeName: "etcdserverpb.CompactionResponse", header: this.#header() };
+    const { api } = this.#parts;
+    if (physical) {
+      // A member that is far behind has not applied the compaction yet, and would find no history to remove.
+      await tracedRead(api, { ...call, consistency: "linearizable", minRevision: 0n }, () => {});
+      await api.historyRemoved(call);
+    }
+    const header = this.#header(revision > api.answerState().revision ? revision : 0n);
+    return { $typeName: "etcdserverpb.CompactionResponse", header };
   }
 
   /** Passes the newest revision to `run`. If this revision is compacted during the read, `run` starts again. */

@@ -11,6 +11,7 @@ import {
   RangeRequest_SortTarget as SortTarget,
   type TxnRequest,
   TxnRequestSchema,
+  type TxnResponse,
 } from "@rstore/proto/etcd/rpc";
 import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import type { LongContext } from "./call-table.ts";
@@ -155,16 +156,16 @@ export class Turns {
     });
   }
 
-  leave({ key, revision }: Pick<Turn, "key" | "revision">, call: CallOptions): Promise<void> {
+  leave({ key, revision }: Pick<Turn, "key" | "revision">, call: CallOptions): Promise<TxnResponse> {
     return this.#deleteIf(isCreatedAt(key, revision), call);
   }
 
-  async #deleteIf(compare: Compare, call: CallOptions): Promise<void> {
+  #deleteIf(compare: Compare, call: CallOptions): Promise<TxnResponse> {
     const request = create(TxnRequestSchema, {
       compare: [compare],
       success: [{ request: { case: "requestDeleteRange", value: { key: compare.key } } }],
     });
-    await this.#kv.txn(request, call);
+    return this.#kv.txn(request, call);
   }
 }
 

@@ -29,8 +29,11 @@ export interface ForwarderParts {
   readonly wakeLoop: () => void;
   /** Whether several heartbeats of the current leader are missing. False without a leader. */
   readonly isLeaderSilent: () => boolean;
-  /** Resolves when this member has applied the revision, or at the deadline. A member that catches up gives up sooner. */
-  readonly awaitRevision: (revision: bigint, deadlineMs: number) => Promise<unknown>;
+  /**
+   * Resolves when this member has applied the revision and has compacted its history up to `compacted`, or at the deadline.
+   * A member that catches up or has a stalled disk gives up sooner.
+   */
+  readonly awaitRevision: (revision: bigint, deadlineMs: number, compacted: bigint) => Promise<unknown>;
 }
 
 /** The writes in one message to a leader. */
@@ -200,10 +203,13 @@ export class Forwarder {
   /** Answers the caller once this member has applied the writes, so that its later reads here include them. */
   async #answer(write: QueuedWrite, outcomes: readonly WriteOutcome[]): Promise<void> {
     let revision = 0n;
+    // A compaction takes no revision of its own.
+    let compacted = 0n;
     for (const outcome of outcomes) {
       if ("revision" in outcome && outcome.revision > revision) revision = outcome.revision;
+      if (outcome.type === "compact") compacted = outcome.revision;
     }
-    await this.#parts.awaitRevision(revision, write.deadlineMs);
+    await this.#parts.awaitRevision(revision, write.deadlineMs, compacted);
     this.#parts.queue.answer(write, outcomes);
   }
 

@@ -51,7 +51,7 @@ export const limits = {
    * because the read needs two round trips between members.
    */
   catchUpAskMs: 1000,
-  /** How long a member that catches up waits to apply a forwarded write, before it answers the caller anyway. */
+  /** How long a member that catches up or has a stalled disk waits to apply a forwarded write before it answers. */
   catchUpWriteWaitMs: 1000,
   /** Election timeouts that a change of the voters waits for its majority to catch up. */
   catchUpTimeouts: 2,

@@ -110,6 +110,7 @@ export class Member {
       reads: this.reads,
       electionTimeoutMs,
       lacksRoomForSnapshot: () => this.snapshots.receiver.lacksRoom,
+      isDiskStalled: () => this.isDiskStalled,
     });
     this.watches = new WatchDesk({
       ...parts,
@@ -119,16 +120,7 @@ export class Member {
       isDiskStalled: () => this.isDiskStalled,
     });
     this.peers = new PeerDirectory(this.id, (peers) => transport.setPeers(peers), limits, parts.versions);
-    this.#waiters = new MemberWaiters({
-      leader: () => this.leader,
-      isIdle: () =>
-        this.#queue.unanswered === 0 &&
-        this.proposals.pending === 0 &&
-        this.reads.pending === 0 &&
-        !this.watches.isInRevision,
-      revision: () => this.machine.store.revision,
-      isSettled: (index) => this.node.configuration.index >= index && this.node.isConfigurationSettled(),
-    });
+    this.#waiters = this.#createWaiters();
     this.writes = new WritePath({
       ...parts,
       queue: this.#queue,
@@ -138,7 +130,8 @@ export class Member {
       isLeader: () => this.isLeader,
       isCutOff: () => this.#isCutOff,
       notLeaderError: () => this.notLeaderError(),
-      awaitRevision: (revision, deadlineMs) => this.#awaitForwarded(revision, deadlineMs),
+      awaitRevision: (revision, deadlineMs, compacted) =>
+        this.#awaitForwarded(revision, deadlineMs, compacted),
     });
     this.clusterVersion = new ClusterVersion({ ...parts, member: this });
     this.#jobs = new MemberJobs(parts, this, (operations, deadlineMs) => {
@@ -158,6 +151,20 @@ export class Member {
       limits,
       sleepMaxTicks: sleepMaxTicks(options),
       effects: this.#loopEffects(),
+    });
+  }
+
+  #createWaiters(): MemberWaiters {
+    return new MemberWaiters({
+      leader: () => this.leader,
+      isIdle: () =>
+        this.#queue.unanswered === 0 &&
+        this.proposals.pending === 0 &&
+        this.reads.pending === 0 &&
+        !this.watches.isInRevision,
+      revision: () => this.machine.store.revision,
+      compactedRevision: () => this.machine.store.compactedRevision,
+      isSettled: (index) => this.node.configuration.index >= index && this.node.isConfigurationSettled(),
     });
   }
 
@@ -328,9 +335,11 @@ export class Member {
     return this.#wait(this.#waiters.leader, id, deadlineMs);
   }
 
-  #awaitForwarded(revision: bigint, deadlineMs: number): Promise<boolean> {
+  #awaitForwarded(revision: bigint, deadlineMs: number, compacted: bigint): Promise<unknown> {
     const isFutile = this.readiness.writeWaitLimit(deadlineMs);
-    return this.#wait(this.#waiters.revision, revision, deadlineMs, isFutile);
+    const applied = this.#wait(this.#waiters.revision, revision, deadlineMs, isFutile);
+    if (compacted === 0n) return applied;
+    return Promise.all([applied, this.#wait(this.#waiters.compaction, compacted, deadlineMs, isFutile)]);
   }
 
   /** The loop checks deadlines only while it knows that a caller waits. */

@@ -23,6 +23,7 @@ beforeEach(() => {
     reads,
     electionTimeoutMs: cutOffMs / limits.cutOffTimeouts,
     lacksRoomForSnapshot: () => lacksRoom,
+    isDiskStalled: () => false,
   });
 });
 

@@ -9,6 +9,7 @@ interface ReadinessParts {
   readonly reads: LinearizableReads;
   readonly electionTimeoutMs: number;
   readonly lacksRoomForSnapshot: () => boolean;
+  readonly isDiskStalled: () => boolean;
 }
 
 /** On a link that works in one direction a member hears the heartbeats of its leader, but can't reach it. */
@@ -63,13 +64,14 @@ export class Readiness {
 
   /**
    * Returns a check that says when to stop waiting until this member has applied a forwarded write. A member may need
-   * minutes to catch up, and a caller of gRPC has already given up when its deadline passes here.
+   * minutes to catch up, and a caller of gRPC has already given up when its deadline passes here. A member with a stalled
+   * disk counts as caught up for some seconds after it has stopped applying.
    */
   writeWaitLimit(deadlineMs: number): () => boolean {
-    const { clock, limits } = this.#parts;
+    const { clock, limits, isDiskStalled } = this.#parts;
     const nowMs = clock.nowMs();
     const endMs = nowMs + Math.min(limits.catchUpWriteWaitMs, (deadlineMs - nowMs) / 2);
-    return () => !this.isCaughtUp && clock.nowMs() >= endMs;
+    return () => (!this.isCaughtUp || isDiskStalled()) && clock.nowMs() >= endMs;
   }
 
   /** The leader no longer has the entries that this member lacks. */
