@@ -4,7 +4,7 @@ import { defineMessages, HALF_A_MINUTE_MS, NOTHING_TO_DO } from "@rstore/proto/p
 export const tlsMessages = defineMessages({
   "certificate.loaded": {
     level: "info",
-    text: "the TLS certificate for {port} is valid until {until}",
+    text: "the TLS certificate for {port} is in use, with the expiry date {until}",
     fields: {
       port: "whom the port serves: clients, members or metrics",
       names: "the hosts in the certificate",
