@@ -106,7 +106,7 @@ export class LogReplay {
     const { baseIndex, lastIndex, hardState } = this.bounds;
     const firstFound = this.index.firstIndex;
     if (this.segment !== undefined && firstFound > baseIndex + 1n) {
-      const what = `entries ${baseIndex + 1n} to ${firstFound - 1n} are missing`;
+      const what = `entries are missing between the indexes ${baseIndex} and ${firstFound}`;
       return this.#earlier ?? { reason: "corruptLog", what };
     }
     if (hardState.commit <= lastIndex) return undefined;
