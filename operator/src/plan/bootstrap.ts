@@ -1,5 +1,10 @@
 import type { BootstrapStatus } from "../api/v1alpha1/types.ts";
-import { explainRejected, explainStuck, explainUnreachableNodes } from "./explain-stuck.ts";
+import {
+  explainRejected,
+  explainStuck,
+  explainUnanswered,
+  explainUnreachableNodes,
+} from "./explain-stuck.ts";
 import { isLeaderless, LEADERLESS_GRACE_SECONDS, planLeaderlessRestart } from "./leaderless-restart.ts";
 import { type Finding, type Outcome, progress, trouble } from "./outcome.ts";
 import { beginRestore, planRestore } from "./restore.ts";
@@ -61,7 +66,7 @@ function explainSurplus(view: View, unasked: readonly number[], finding: Finding
   return { ...finding, message };
 }
 
-/** Reasons why processes do not run, where a person has to act. */
+/** Reasons why processes do not run or answer, where a person has to act. */
 function explainWaiting(view: View, slots: readonly number[]): readonly Finding[] {
   const rejected = explainRejected(view, slots);
   if (rejected !== undefined) return [rejected];
@@ -71,7 +76,11 @@ function explainWaiting(view: View, slots: readonly number[]): readonly Finding[
   });
   const reason = view.slot(waiting[0] ?? -1)?.replica?.waiting;
   if (reason === undefined || reason === "Starting") {
-    return [...explainStuckSlots(view, slots), ...explainUnreachableNodes(view, slots)];
+    return [
+      ...explainStuckSlots(view, slots),
+      ...explainUnreachableNodes(view, slots),
+      ...explainUnanswered(view, slots),
+    ];
   }
   const message = `processes are not running: ${describeSlots(view, waiting)}`;
   return [trouble(`Pod${reason}`, message)];
@@ -87,6 +96,11 @@ function explainStuckSlots(view: View, slots: readonly number[]): readonly Findi
 /** The wanted slots and all slots up to the highest with a disk, since any disk may belong to a cluster. */
 function slotsToAsk(view: View): number {
   return Math.max(view.input.spec.replicas, ...slotsWithDisks(view).map((index) => index + 1));
+}
+
+function silentSlots(view: View): readonly number[] {
+  const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => index);
+  return asked.filter((index) => (view.slot(index)?.report.kind ?? "silent") === "silent");
 }
 
 function bootstrapFirst(view: View): Outcome {
@@ -132,11 +146,10 @@ function confirmBootstrap(view: View, bootstrap: BootstrapStatus): Outcome {
 
 /** The first member may hold data, so a second one is never bootstrapped (B3). */
 function bootstrapMemberMissing(view: View, bootstrap: BootstrapStatus, steps: readonly Step[]): Outcome {
-  const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => view.slot(index));
-  const isSilent = asked.some((slot) => slot === undefined || slot.report.kind === "silent");
+  const silent = silentSlots(view);
   const first = `member ${bootstrap.memberId}, the first of cluster ${bootstrap.clusterId}`;
-  if (isSilent) {
-    const troubles = explainUnreachableNodes(view, [...asked.keys()]);
+  if (silent.length > 0) {
+    const troubles = explainWaiting(view, silent);
     return { steps, findings: [progress("Bootstrapping", `waiting for ${first}`), ...troubles] };
   }
   const problem = `no slot has the disk of ${first}. A second cluster is never bootstrapped: `;
@@ -202,7 +215,7 @@ function explainUnread(view: View, clusterId: string, unread: readonly number[])
 function explainNoLeader(view: View): readonly Finding[] {
   const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => index);
   const reportOf = (index: number) => view.slot(index)?.report;
-  const silent = asked.filter((index) => (reportOf(index)?.kind ?? "silent") === "silent");
+  const silent = silentSlots(view);
   if (silent.length > 0) return explainWaiting(view, silent);
   const members = asked.filter((index) => reportOf(index)?.kind === "member");
   const isOver = members.every((index) => isLeaderless(view, view.slot(index)!, LEADERLESS_GRACE_SECONDS));

@@ -1,6 +1,7 @@
 import type { Slot } from "./observation.ts";
 import { type Finding, progress, trouble } from "./outcome.ts";
-import { describeSlots } from "./slots.ts";
+import { START_GRACE_SECONDS } from "./rolling-change.ts";
+import { describeSlots, listSlots } from "./slots.ts";
 import { adviceFor, isNodeThere, type View } from "./view.ts";
 
 /** A stuck process is reported and not replaced, because the recovery of a large disk may take longer than this. */
@@ -36,6 +37,22 @@ export function explainUnreachableNodes(view: View, slots: readonly number[]): r
   const advice =
     "If a machine is off for good, delete its node or taint it with node.kubernetes.io/out-of-service";
   return [trouble("NodeUnreachable", `${problem}. ${advice}`)];
+}
+
+/** Reports processes that run but don't answer, in a store whose members are not known yet. */
+export function explainUnanswered(view: View, slots: readonly number[]): readonly Finding[] {
+  const { now, findings = [] } = view.input;
+  // An operator without its certificate can't call any replica. That cause has to stay the reason of `Degraded`.
+  if (findings.some(({ level }) => level === "trouble")) return [];
+  const unanswered = slots.filter((index) => {
+    const slot = view.slot(index);
+    if (slot?.report.kind !== "silent" || !isNodeThere(slot)) return false;
+    const isRunning = slot.replica?.deleting === false && slot.replica.waiting === undefined;
+    return isRunning && now - slot.report.since >= START_GRACE_SECONDS * 1_000;
+  });
+  if (unanswered.length === 0) return [];
+  const message = `processes run, but don't answer the operator: ${listSlots(unanswered)}. Look at their logs, and check that the operator can reach their port for members`;
+  return [trouble("MemberUnreachable", message)];
 }
 
 /**

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { inputFromScenario, type Scenario } from "../../testing/scenario.ts";
 import { statusFrom } from "../status/status.ts";
+import { trouble } from "./outcome.ts";
 import { plan } from "./plan.ts";
 
 const configuration = { voters: "a b c" };
@@ -60,4 +61,11 @@ it.each([
 ])("progress of the platform with isBrief: %s is checked again after %i s", (isBrief, seconds) => {
   const findings = [{ level: "progress", reason: "GrantingAccess", message: "", isBrief }] as const;
   expect(plan({ ...inputFromScenario(healthy), findings }).requeueAfterSeconds).toBe(seconds);
+});
+
+it("a missing certificate stays the first trouble of a new store whose replicas don't answer", () => {
+  const input = inputFromScenario({ spec: { replicas: 1 }, slots: [{ says: "silent 60" }] });
+  const cause = trouble("SecretsForbidden", "the operator may not read Secrets");
+  const { findings } = plan({ ...input, status: {}, findings: [cause] });
+  expect(findings.find(({ level }) => level === "trouble")).toBe(cause);
 });

@@ -171,7 +171,7 @@ const degraded = {
   MemberUnreachable: {
     meaning: "A replica does not answer the operator.",
     action:
-      "Look at its pod and its log. If the leader reaches it, check the network and the NetworkPolicies between the operator and this pod: rolling changes wait for it. The member is replaced after the deadline only if its volume is gone, or lost with its node. If its disk hangs: [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
+      "Look at its pod and its log. If the leader reaches it, or the store is new, check the network and the NetworkPolicies between the operator and this pod: rolling changes wait for it. The member is replaced after the deadline only if its volume is gone, or lost with its node. If its disk hangs: [RstoreDiskStalled](../runbooks/disks.md#rstorediskstalled).",
   },
   LeaderUnreachable: {
     meaning:

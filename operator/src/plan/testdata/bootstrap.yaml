@@ -142,9 +142,9 @@ given:
     - { says: blank c }
 steps: []
 conditions:
-  Available: "False NotFounded: the cluster is not bootstrapped yet"
+  Available: "False MemberUnreachable: the cluster is not bootstrapped yet: processes run, but don't answer the operator: slot 0. Look at their logs, and check that the operator can reach their port for members"
   Progressing: "True Bootstrapping: waiting for member a, the first of cluster c1"
-  Degraded: "False NotFounded: there are no members yet"
+  Degraded: "True MemberUnreachable: processes run, but don't answer the operator: slot 0. Look at their logs, and check that the operator can reach their port for members"
 ---
 title: "the first member is lost: nothing is bootstrapped, and a condition explains it (B3)"
 given:
@@ -508,6 +508,7 @@ given:
 steps: []
 conditions:
   Progressing: "True Adopting: cluster c1 serves, but disks that belong to none of its members may have another cluster: waiting for slots 1, 2"
+  Degraded: "True MemberUnreachable: processes run, but don't answer the operator: slot 2. Look at their logs, and check that the operator can reach their port for members"
 ---
 title: "kept claims: the adoption does not wait for such a disk past the deadline"
 given:
@@ -567,3 +568,43 @@ steps: []
 conditions:
   Progressing: "True Adopting: cluster c1 serves, but disks that belong to none of its members may have another cluster: waiting for slot 1 (Unschedulable)"
   Degraded: "True PodUnschedulable: processes are not running: slot 1 (Unschedulable); the disks belonged to different clusters, and a replica no longer answers: slot 1 (Unschedulable). Its claim may have the data that you want, so no cluster is adopted until it answers or you delete the claim"
+---
+title: "running replicas of a new store that don't answer for a minute are trouble"
+given:
+  spec: { replicas: 3 }
+  status: { clusterId: null }
+  slots:
+    - { says: silent 60 }
+    - { says: silent 60 }
+    - { says: silent 59 }
+steps: []
+conditions:
+  Available: "False MemberUnreachable: the cluster is not bootstrapped yet: processes run, but don't answer the operator: slots 0, 1. Look at their logs, and check that the operator can reach their port for members"
+  Progressing: "True WaitingForBlankDisks: waiting for replicas to report whether their disks have data: slots 0, 1, 2"
+  Degraded: "True MemberUnreachable: processes run, but don't answer the operator: slots 0, 1. Look at their logs, and check that the operator can reach their port for members"
+---
+title: "a running replica that does not answer is reported before an adoption, too"
+given:
+  spec: { replicas: 2 }
+  status: { clusterId: null }
+  slots:
+    - { says: leaderless a 60 }
+    - { says: silent 60 }
+steps: []
+conditions:
+  Available: "False MemberUnreachable: the cluster on the disks is not adopted yet: processes run, but don't answer the operator: slot 1. Look at their logs, and check that the operator can reach their port for members"
+  Progressing: "True Adopting: the disks belong to cluster c1: waiting until its replicas run and their leader reports the members"
+  Degraded: "True MemberUnreachable: processes run, but don't answer the operator: slot 1. Look at their logs, and check that the operator can reach their port for members"
+---
+title: "a crashing pod is reported while the first member does not answer"
+given:
+  spec: { replicas: 2 }
+  status: { clusterId: null, bootstrap: { clusterId: c1, memberId: a } }
+  slots:
+    - { says: silent 60, replica: CrashLoop }
+    - { says: blank b }
+steps: []
+conditions:
+  Available: "False PodCrashLoop: the cluster is not bootstrapped yet: processes are not running: slot 0 (CrashLoop)"
+  Progressing: "True Bootstrapping: waiting for member a, the first of cluster c1"
+  Degraded: "True PodCrashLoop: processes are not running: slot 0 (CrashLoop)"
