@@ -113,6 +113,17 @@ test.each(["status", "hash"])(
   },
 );
 
+test("status shows a new member that has not yet received the entry that adds it", async () => {
+  const [first, added] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
+  const members = [first, added].map(({ url }, index) => ({ id: BigInt(index + 1), clientUrl: url }));
+  first.hooks.cluster = { listMembers: () => ({ header: first.header(), members }) };
+  added.hooks.cluster = {
+    listMembers: () => ({ header: { ...added.header(), memberId: 2n }, members: members.slice(0, 1) }),
+  };
+  const { stdout } = await runCli(["--endpoints", added.url, "status"]);
+  expect(stdout).toContain(added.url);
+});
+
 describe("if a replica answers only after the request for the members has failed", () => {
   async function runLate(...command: string[]) {
     const late = await replicaOf(0xc1n);

@@ -4,18 +4,20 @@ import type { MemberList } from "../types.ts";
 /** Without a majority no member has a leader, and the first list is used after this time. */
 const othersMaxMs = 1_000;
 
-/**
- * The members, also while the majority is down. A member without a leader may be cut off and have missed changes, so the
- * list of a member with a leader is preferred.
- */
+/** The members, also while the majority is down. The list of another member is preferred to one that may be outdated. */
 export async function knownMembers(client: Client): Promise<MemberList> {
   const first = await client.listMembers({ consistency: "serializable" });
-  if (first.header.leaderId !== 0n) return first;
-  const withLeader = client.endpoints.map(async (endpoint) => {
+  if (!mayBeOutdated(first)) return first;
+  const newer = client.endpoints.map(async (endpoint) => {
     const list = await client.listMembers({ consistency: "serializable", endpoint, timeoutMs: othersMaxMs });
-    const { clusterId, leaderId } = list.header;
-    if (clusterId !== first.header.clusterId || leaderId === 0n) throw new Error("no newer list");
+    if (list.header.clusterId !== first.header.clusterId || mayBeOutdated(list))
+      throw new Error("no newer list");
     return list;
   });
-  return Promise.any(withLeader).catch(() => first);
+  return Promise.any(newer).catch(() => first);
+}
+
+/** A member without a leader may be cut off. A new member lists earlier members until it has the entry that adds it. */
+function mayBeOutdated({ header, members }: MemberList): boolean {
+  return header.leaderId === 0n || !members.some(({ id }) => id === header.memberId);
 }
