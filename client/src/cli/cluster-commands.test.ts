@@ -124,6 +124,18 @@ test("status shows a new member that has not yet received the entry that adds it
   expect(stdout).toContain(added.url);
 });
 
+test("health --members fails if the only list of members is that of a new member without its own entry", async () => {
+  const [first, added] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
+  const members = [{ id: 1n, clientUrl: first.url }];
+  first.hooks.cluster = { listMembers: () => ({ header: { ...first.header(), leaderId: 0n }, members }) };
+  added.hooks.cluster = { listMembers: () => ({ header: { ...added.header(), memberId: 2n }, members }) };
+  expect(await runCli(["--endpoints", added.url, "health", "--members"])).toMatchObject({
+    code: 6,
+    stdout: expect.stringContaining(added.url),
+    stderr: expect.stringContaining("members may be missing"),
+  });
+});
+
 describe("if a replica answers only after the request for the members has failed", () => {
   async function runLate(...command: string[]) {
     const late = await replicaOf(0xc1n);

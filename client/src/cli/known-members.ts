@@ -17,7 +17,12 @@ export async function knownMembers(client: Client): Promise<MemberList> {
   return Promise.any(newer).catch(() => first);
 }
 
-/** A member without a leader may be cut off. A new member lists earlier members until it has the entry that adds it. */
-function mayBeOutdated({ header, members }: MemberList): boolean {
-  return header.leaderId === 0n || !members.some(({ id }) => id === header.memberId);
+/** A member without a leader may be cut off. */
+function mayBeOutdated(list: MemberList): boolean {
+  return list.header.leaderId === 0n || isFromNewMember(list);
+}
+
+/** A new member replays the log, and lists earlier members until it has the entry that adds it. */
+export function isFromNewMember({ header, members }: MemberList): boolean {
+  return header.leaderId !== 0n && !members.some(({ id }) => id === header.memberId);
 }
