@@ -47,8 +47,12 @@ export function explainUnanswered(view: View, slots: readonly number[]): readonl
   const unanswered = slots.filter((index) => {
     const slot = view.slot(index);
     if (slot?.report.kind !== "silent" || !isNodeThere(slot)) return false;
-    const isRunning = slot.replica?.deleting === false && slot.replica.waiting === undefined;
-    return isRunning && now - slot.report.since >= START_GRACE_SECONDS * 1_000;
+    const { replica } = slot;
+    const isRunning = replica?.deleting === false && replica.waiting === undefined;
+    // The container of a restore runs, too, and has no port.
+    return (
+      isRunning && replica.restores === undefined && now - slot.report.since >= START_GRACE_SECONDS * 1_000
+    );
   });
   if (unanswered.length === 0) return [];
   const message = `processes run, but don't answer the operator: ${listSlots(unanswered)}. Look at their logs, and check that the operator can reach their port for members`;

@@ -47,6 +47,17 @@ conditions:
   Progressing: "True Restoring: the backup is being restored in slot 0"
   Degraded: "False NotFounded: there are no members yet"
 ---
+title: "a running restore is not reported as a replica that does not answer"
+given:
+  spec: { replicas: 3, restores: true }
+  status: { clusterId: null, restore: { startedTime: "1970-01-01T02:46:40.000Z" } }
+  slots: [ { says: silent 900, restores: true }, { says: blank b }, { says: blank c } ]
+steps: []
+conditions:
+  Available: "False NotFounded: the cluster is not bootstrapped yet: the backup is being restored in slot 0"
+  Progressing: "True Restoring: the backup is being restored in slot 0"
+  Degraded: "False NotFounded: there are no members yet"
+---
 title: "a restore that fails is reported"
 given:
   spec: { replicas: 3, restores: true }
