@@ -37,9 +37,7 @@ export function planBootstrap(view: View): Outcome {
 
 /** Waits until every slot has a process and reports a blank disk. undefined: the wait is over. */
 function waitForBlankDisks(view: View, steps: readonly Step[]): Outcome | undefined {
-  const unasked = Array.from({ length: slotsToAsk(view) }, (_, index) => index).filter(
-    (index) => view.slot(index)?.report.kind !== "blank",
-  );
+  const unasked = askedSlots(view).filter((index) => view.slot(index)?.report.kind !== "blank");
   if (unasked.length === 0 && steps.length === 0) return undefined;
   const message = `waiting for replicas to report whether their disks have data: ${describeSlots(view, unasked)}`;
   const troubles = explainWaiting(view, unasked).map((finding) => explainSurplus(view, unasked, finding));
@@ -98,9 +96,12 @@ function slotsToAsk(view: View): number {
   return Math.max(view.input.spec.replicas, ...slotsWithDisks(view).map((index) => index + 1));
 }
 
+function askedSlots(view: View): readonly number[] {
+  return Array.from({ length: slotsToAsk(view) }, (_, index) => index);
+}
+
 function silentSlots(view: View): readonly number[] {
-  const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => index);
-  return asked.filter((index) => (view.slot(index)?.report.kind ?? "silent") === "silent");
+  return askedSlots(view).filter((index) => (view.slot(index)?.report.kind ?? "silent") === "silent");
 }
 
 function bootstrapFirst(view: View): Outcome {
@@ -213,7 +214,7 @@ function explainUnread(view: View, clusterId: string, unread: readonly number[])
 
 /** Explains why no leader can report the members. Empty while a member may still start or elect. */
 function explainNoLeader(view: View): readonly Finding[] {
-  const asked = Array.from({ length: slotsToAsk(view) }, (_, index) => index);
+  const asked = askedSlots(view);
   const reportOf = (index: number) => view.slot(index)?.report;
   const silent = silentSlots(view);
   if (silent.length > 0) return explainWaiting(view, silent);

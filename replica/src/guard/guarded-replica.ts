@@ -178,13 +178,9 @@ export class GuardedReplica implements ReplicaApi {
       if (!(thrown instanceof ReplicaError)) throw thrown;
       if (operations.every(needsNoUser)) return judge(undefined);
     }
-    const newest = { ...options, consistency: "linearizable", minRevision: 0n } as const;
-    await this.#replica
-      .read(newest, () => undefined)
-      .catch(() => {
-        // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
-        if (this.answerState().leaderId === 0n && canFailOver(requests)) throw noLeaderError();
-      });
+    const isCurrent = await this.#catchUp(options);
+    // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
+    if (!isCurrent && this.answerState().leaderId === 0n && canFailOver(requests)) throw noLeaderError();
     return judge(await this.#identify(requests));
   }
 
@@ -233,7 +229,8 @@ export class GuardedReplica implements ReplicaApi {
     { requests }: Pick<CallOptions, "requests">,
   ): Promise<WatchStream<Note>> {
     this.#refuseWhileReplaying();
-    const catchUp = () => this.#catchUp(requests);
+    const catchUp = () =>
+      this.#catchUp({ ...(requests && { requests }), deadlineMs: performance.now() + RULES_WAIT_MS });
     const isUncertain = !(await this.#mayWatch(wanted, requests)) && !(await catchUp());
     const caller = await this.#callerOrError(requests);
     const known = caller instanceof ReplicaError ? undefined : caller;
@@ -259,14 +256,8 @@ export class GuardedReplica implements ReplicaApi {
   }
 
   /** Returns false if this member could not apply the newest rules in time. */
-  #catchUp(requests: Requests): Promise<boolean> {
-    const deadlineMs = performance.now() + RULES_WAIT_MS;
-    const newest = {
-      ...(requests && { requests }),
-      deadlineMs,
-      consistency: "linearizable",
-      minRevision: 0n,
-    } as const;
+  #catchUp(options: CallOptions): Promise<boolean> {
+    const newest = { ...options, consistency: "linearizable", minRevision: 0n } as const;
     return this.#replica.read(newest, () => true).catch(() => false);
   }
 
