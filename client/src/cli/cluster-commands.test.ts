@@ -124,7 +124,7 @@ test("status shows a new member that has not yet received the entry that adds it
   expect(stdout).toContain(added.url);
 });
 
-test("health --members fails if the only list of members is that of a new member without its own entry", async () => {
+test("health --members fails if only a new member that has not caught up can list the members", async () => {
   const [first, added] = [await replicaOf(0xc1n), await replicaOf(0xc1n)];
   const members = [{ id: 1n, clientUrl: first.url }];
   first.hooks.cluster = { listMembers: () => ({ header: { ...first.header(), leaderId: 0n }, members }) };

@@ -17,7 +17,7 @@ export async function knownMembers(client: Client): Promise<MemberList> {
   return Promise.any(newer).catch(() => first);
 }
 
-/** A member without a leader may be cut off. */
+/** A member without a leader may be cut off, and have missed changes of membership. */
 function mayBeOutdated(list: MemberList): boolean {
   return list.header.leaderId === 0n || isFromNewMember(list);
 }

@@ -42,14 +42,14 @@ export function explainUnreachableNodes(view: View, slots: readonly number[]): r
 /** Reports processes that run but don't answer, in a store whose members are not known yet. */
 export function explainUnanswered(view: View, slots: readonly number[]): readonly Finding[] {
   const { now, findings = [] } = view.input;
-  // An operator without its certificate can't call any replica. That cause has to stay the reason of `Degraded`.
+  // Another problem, such as a missing certificate, may cause the silence. `Degraded` must name that problem instead.
   if (findings.some(({ level }) => level === "trouble")) return [];
   const unanswered = slots.filter((index) => {
     const slot = view.slot(index);
     if (slot?.report.kind !== "silent" || !isNodeThere(slot)) return false;
     const { replica } = slot;
     const isRunning = replica?.deleting === false && replica.waiting === undefined;
-    // The container of a restore runs, too, and has no port.
+    // A pod also counts as running while it restores a backup, but its replica has not started yet.
     return (
       isRunning && replica.restores === undefined && now - slot.report.since >= START_GRACE_SECONDS * 1_000
     );

@@ -31,7 +31,7 @@ it("a member that catches up reports a compaction that its leader has applied", 
   expect(header).toMatchObject({ revision: 9n });
 });
 
-it("a member that catches up does not claim to have removed the history", async () => {
+it("a physical compaction fails at a member that catches up", async () => {
   const { kv } = laggingMember({ type: "compact", revision: 9n });
   const compacted = kv.compact(create(CompactionRequestSchema, { revision: 9n, physical: true }), call);
   await expect(compacted).rejects.toThrow("not caught up");

@@ -68,7 +68,7 @@ test("an open stream waits for a right that its member has not applied yet, and 
   expect(stream.awaitRights!(range)).toBeUndefined();
 });
 
-test("a member that has caught up refuses a watch without the right for good", async () => {
+test("a member that has caught up answers a forbidden watch with permission-denied", async () => {
   await expect(follower([addAnn], []).watchAs("ann")).rejects.toMatchObject({ reason: "permission-denied" });
 });
 

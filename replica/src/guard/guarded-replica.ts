@@ -32,7 +32,7 @@ import { GuardedReads, judge, type Noted, refuse } from "./guarded-reads.ts";
 import { GuardedWatches } from "./guarded-watches.ts";
 import type { IdentifiedCaller, Identities } from "./identities.ts";
 
-/** How long a watch waits for the newest rules. The client library leaves a member that is silent for 9 s. */
+/** How long a watch waits for the newest rights. It must be below the 9 s after which the client tries another member. */
 const RULES_WAIT_MS = 3_000;
 
 type Requests = readonly RequestContext[] | undefined;
@@ -179,7 +179,7 @@ export class GuardedReplica implements ReplicaApi {
       if (operations.every(needsNoUser)) return judge(undefined);
     }
     const isCurrent = await this.#catchUp(options);
-    // Without a leader, the rules that this member knows decide, unless the caller can ask another member.
+    // A member without a leader sends the caller to another member if possible. Otherwise it uses the rights that it knows.
     if (!isCurrent && this.answerState().leaderId === 0n && canFailOver(requests)) throw noLeaderError();
     return judge(await this.#identify(requests));
   }

@@ -12,7 +12,7 @@ interface GuardedWatchesOptions {
    */
   readonly caller: IdentifiedCaller | ReplicaError | undefined;
   readonly noted: Noted | undefined;
-  /** Waits for some time until this member has applied the newest rules. */
+  /** Waits until this member has applied the newest rights, or until a timeout. */
   readonly catchUp: () => Promise<unknown>;
 }
 
