@@ -37,6 +37,16 @@ test("a lease with the default TTL that is granted just before the default timeo
   expect((await new Leases(calls as unknown as Calls).grant({})).remainingMs).toBe(5_100);
 });
 
+test("the TTL of a lease that was granted late counts from the request of its first renewal", async () => {
+  const unary = async ({ name }: { name: string }) => {
+    const isRenewal = name === "KeepAlive";
+    vi.advanceTimersByTime(isRenewal ? 1_000 : 3_000);
+    return isRenewal ? { ttlMs: [4_000n] } : { lease: 1n, ttlMs: 4_000n };
+  };
+  const calls = { unary, limits: { timeoutMs: 5_000 }, closed: new AbortController().signal };
+  expect((await new Leases(calls as unknown as Calls).grant({ ttlMs: 4_000 })).remainingMs).toBe(3_000);
+});
+
 test("a lease that ended before its grant was answered is replaced by another", async () => {
   expect((await leases([1n]).grant({ ttlMs: 4_000 })).id).toBe(2n);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
-import { type Reason, reasons } from "./errors.ts";
+import { type ErrorFacts, type Reason, reasons } from "./errors.ts";
 import { backoffMs, decideRetry, passes } from "./retry.ts";
 
 function decide(reason: Reason, applied: "no" | "maybe", write: boolean, remainingMs = 1_000) {
@@ -30,6 +30,16 @@ describe("what is tried again", () => {
       expect(decision.type, reason).toBe("fail");
       if (decision.type === "fail") expect(decision.error.outcome).toBe("unknown");
     }
+  });
+
+  test("a write of a session whose outcome is unknown, unless the session has forgotten its result", () => {
+    const decideFor = (facts: ErrorFacts) => {
+      const error = new AttemptError("outcome-unknown", "failed", { applied: "maybe", facts });
+      const times = { attempts: 1, elapsedMs: 5, remainingMs: 1_000, random: 0.5 };
+      return decideRetry({ write: true, once: true, error, ...times });
+    };
+    expect(decideFor({})).toMatchObject({ type: "retry" });
+    expect(decideFor({ subject: "request_id" })).toMatchObject({ error: { outcome: "unknown" } });
   });
 
   test("a write that was certainly not applied, if the failure is temporary", () => {
