@@ -235,7 +235,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "A token is signed with its end, so every member accepts it without a record of its use.",
   },
   {
-    call: "Watch at a member that has no leader or is not ready, by a caller whose user or right it does not know",
+    call: "Watch at a member that has no leader, is not ready or does not catch up within 3 s, by a caller whose user or right it does not know",
     etcd: "cancels the watch",
     rstore: "fails the stream with `Unavailable`",
     reason: "Other members may know both. Clients retry a stream, but not a cancelled watch.",

@@ -5,6 +5,7 @@ import { TestMember } from "../apply/testing/test-member.ts";
 import type { Replica } from "../runtime/replica.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import type { RequestContext } from "../runtime/request-context.ts";
+import type { Audit } from "./audit.ts";
 import { GuardedReplica } from "./guarded-replica.ts";
 import { Identities } from "./identities.ts";
 
@@ -34,12 +35,13 @@ function follower(applied: readonly AccessChange[], later: readonly AccessChange
     read,
     watch: () => ({ add() {} }),
   } as unknown as Replica;
-  const guarded = new GuardedReplica(replica, new Identities(replica));
+  const audit = { record: vi.fn(), login() {} };
+  const guarded = new GuardedReplica(replica, new Identities(replica), audit as unknown as Audit);
   const watchAs = (certificateName: string | undefined, targets = [target]) => {
     const requests = [{ credentials: { certificateName } } as RequestContext];
     return guarded.watch({ targets, progressIntervalMs: undefined, needsLeader: false }, { requests });
   };
-  return { read, watchAs };
+  return { apply, read, audit, watchAs };
 }
 
 const lagging: [string, string | undefined, AccessChange[], AccessChange[]][] = [
@@ -61,11 +63,46 @@ test.each(lagging)(
   },
 );
 
-test("an open stream waits for a right that its member has not applied yet, and only then", async () => {
-  const stream = await follower([addAnn], [grantAnn]).watchAs("ann", []);
+test.each(lagging)(
+  "an open stream waits if its member has not applied %s yet, and only then",
+  async (_, user, ...changes) => {
+    const stream = await follower(...changes).watchAs(user, []);
+    await stream.awaitRights!(range);
+    expect(() => stream.add(target)).not.toThrow();
+    expect(stream.awaitRights!(range)).toBeUndefined();
+  },
+);
+
+test.each(lagging)(
+  "an open stream is sent to another member if its own lacks %s and can't catch up",
+  async (_, user, ...changes) => {
+    const { read, watchAs } = follower(...changes);
+    read.mockRejectedValue(new ReplicaError("deadline-exceeded", "late"));
+    const stream = await watchAs(user, []);
+    await expect(stream.awaitRights!(range)).rejects.toMatchObject({ reason: "not-ready" });
+  },
+);
+
+test("an open stream without watches serves a user who was deleted and added again", async () => {
+  const { apply, watchAs } = follower([addAnn, grantAnn], []);
+  const stream = await watchAs("ann", []);
+  apply([{ action: "delete-user", user: "ann" }, addAnn, grantAnn]);
   await stream.awaitRights!(range);
   expect(() => stream.add(target)).not.toThrow();
-  expect(stream.awaitRights!(range)).toBeUndefined();
+});
+
+test("an open stream refuses a user who is still unknown after its member has caught up", async () => {
+  const stream = await follower([], []).watchAs("ann", []);
+  await stream.awaitRights!(range);
+  expect(() => stream.add(target)).toThrow('there is no user "ann"');
+});
+
+test("the audit log names a user who was added after the stream was opened", async () => {
+  const { audit, watchAs } = follower([], [addAnn, grantAnn]);
+  const stream = await watchAs("ann", []);
+  await stream.awaitRights!(range);
+  stream.add(target);
+  expect(audit.record.mock.calls).toMatchObject([[{ caller: { user: "ann" } }, { type: "read" }, "ok"]]);
 });
 
 test("a member that has caught up answers a forbidden watch with permission-denied", async () => {

@@ -29,7 +29,7 @@ import {
 import { canFailOver, type RequestContext } from "../runtime/request-context.ts";
 import type { Audit } from "./audit.ts";
 import { GuardedReads, judge, type Noted, refuse } from "./guarded-reads.ts";
-import { GuardedWatches } from "./guarded-watches.ts";
+import { GuardedWatches, type Watcher } from "./guarded-watches.ts";
 import type { IdentifiedCaller, Identities } from "./identities.ts";
 
 /** How long a watch waits for the newest rights. It must be below the 9 s after which the client tries another member. */
@@ -232,9 +232,8 @@ export class GuardedReplica implements ReplicaApi {
     const catchUp = () =>
       this.#catchUp({ ...(requests && { requests }), deadlineMs: performance.now() + RULES_WAIT_MS });
     const isUncertain = !(await this.#mayWatch(wanted, requests)) && !(await catchUp());
-    const caller = await this.#callerOrError(requests);
-    const known = caller instanceof ReplicaError ? undefined : caller;
-    const options = { rules: () => this.#rules, caller, noted: this.#noted(requests, known), catchUp };
+    const identify = () => this.#watcherOf(requests);
+    const options = { rules: () => this.#rules, watcher: await identify(), identify, catchUp };
     try {
       return new GuardedWatches(() => this.#replica.watch<Note>(wanted), wanted.targets, options);
     } catch (thrown) {
@@ -298,11 +297,12 @@ export class GuardedReplica implements ReplicaApi {
     return onPeerPort();
   }
 
-  async #callerOrError(requests: Requests): Promise<IdentifiedCaller | ReplicaError | undefined> {
+  async #watcherOf(requests: Requests): Promise<Watcher> {
     try {
-      return await this.#identify(requests);
+      const caller = await this.#identify(requests);
+      return { caller, noted: this.#noted(requests, caller) };
     } catch (thrown) {
-      if (thrown instanceof ReplicaError) return thrown;
+      if (thrown instanceof ReplicaError) return { caller: thrown, noted: undefined };
       throw thrown;
     }
   }

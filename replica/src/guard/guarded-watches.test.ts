@@ -33,12 +33,12 @@ function watching(keys: readonly string[], { outputs = [] as WatchOutput[], add 
     close: () => {},
   } as Partial<WatchStream> as WatchStream;
   const targets = keys.map((key, id) => target(id, key));
-  const caller = { user: "ann", permissionsRevision: rules.revision };
+  const watcher = { caller: { user: "ann", permissionsRevision: rules.revision }, noted: undefined };
   const watches = new GuardedWatches(() => stream, targets, {
     rules: () => rules,
-    caller,
-    noted: undefined,
-    catchUp: async () => {},
+    watcher,
+    identify: async () => watcher,
+    catchUp: async () => true,
   });
   const revoke = (key: string) => change({ action: "revoke-keys", role: "reader", range: range(key) });
   return { watches, revoke };

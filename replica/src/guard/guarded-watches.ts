@@ -1,19 +1,26 @@
 import type { AccessState } from "../apply/access-state.ts";
 import type { KeyRange } from "../mvcc/types.ts";
+import { isOfAccess, rightsUncertain } from "../runtime/access-errors.ts";
 import { ReplicaError, type WatchRequestTarget, type WatchStream } from "../runtime/replica-api.ts";
 import { judge, type Noted } from "./guarded-reads.ts";
 import type { IdentifiedCaller } from "./identities.ts";
 
-interface GuardedWatchesOptions {
-  readonly rules: () => AccessState | undefined;
+export interface Watcher {
   /**
    * Undefined if the watches are opened without access control. A caller who could not be identified gets the error for each
    * watch, as in etcd.
    */
   readonly caller: IdentifiedCaller | ReplicaError | undefined;
   readonly noted: Noted | undefined;
-  /** Waits until this member has applied the newest rights, or until a timeout. */
-  readonly catchUp: () => Promise<unknown>;
+}
+
+interface GuardedWatchesOptions {
+  readonly rules: () => AccessState | undefined;
+  readonly watcher: Watcher;
+  /** Identifies the caller again, by the users of this moment. */
+  readonly identify: () => Promise<Watcher>;
+  /** Waits until this member has applied the newest rights. Returns false after a timeout. */
+  readonly catchUp: () => Promise<boolean>;
 }
 
 /**
@@ -24,6 +31,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   readonly #stream: WatchStream<Note>;
   readonly #options: GuardedWatchesOptions;
   readonly #ranges = new Map<number, KeyRange>();
+  #watcher: Watcher;
   #checkedRevision: number | undefined;
 
   /** Throws ReplicaError if the caller may not have one of the targets. */
@@ -33,15 +41,16 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
     options: GuardedWatchesOptions,
   ) {
     this.#options = options;
+    this.#watcher = options.watcher;
     this.#checkedRevision = options.rules()?.revision;
     for (const target of targets) this.#admit(target);
     this.#stream = open();
   }
 
   #admit({ id, range }: WatchRequestTarget): void {
-    const { rules, caller, noted } = this.#options;
+    const { caller, noted } = this.#watcher;
     if (caller instanceof ReplicaError) throw caller;
-    judge(rules(), caller, { type: "read", ...range }, noted);
+    judge(this.#options.rules(), caller, { type: "read", ...range }, noted);
     this.#ranges.set(id, range);
   }
 
@@ -55,7 +64,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   }
 
   #checkToken(rules: AccessState): void {
-    const { caller } = this.#options;
+    const { caller } = this.#watcher;
     if (caller instanceof ReplicaError || caller?.token === undefined) return;
     const { endsMs, issuer } = caller.token;
     if (Date.now() >= endsMs) this.#end("token has ended");
@@ -73,7 +82,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
 
   #check(rules: AccessState): void {
     this.#checkedRevision = rules.revision;
-    const { caller } = this.#options;
+    const { caller } = this.#watcher;
     if (caller instanceof ReplicaError) return;
     for (const range of this.#ranges.values()) {
       if (rules.refusal(caller, { type: "read", ...range }) !== undefined) this.#end("rights have changed");
@@ -85,9 +94,20 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   }
 
   awaitRights(range: KeyRange): Promise<unknown> | undefined {
-    const { rules, caller, catchUp } = this.#options;
-    if (caller instanceof ReplicaError) return undefined;
-    return rules()?.refusal(caller, { type: "read", ...range }) === undefined ? undefined : catchUp();
+    return this.#lacksRight(range) ? this.#catchUp(range) : undefined;
+  }
+
+  #lacksRight(range: KeyRange): boolean {
+    const { caller } = this.#watcher;
+    if (caller instanceof ReplicaError) return isOfAccess(caller);
+    return this.#options.rules()?.refusal(caller, { type: "read", ...range }) !== undefined;
+  }
+
+  async #catchUp(range: KeyRange): Promise<void> {
+    const isCurrent = await this.#options.catchUp();
+    // The user may have been added since the stream was opened. Open watches keep the caller that was admitted to them.
+    if (this.#ranges.size === 0) this.#watcher = await this.#options.identify();
+    if (!isCurrent && this.#lacksRight(range)) throw rightsUncertain();
   }
 
   add(target: WatchRequestTarget): void {

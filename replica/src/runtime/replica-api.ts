@@ -246,7 +246,10 @@ export interface WatchStream<Note = never> {
   insert(note: Note): void;
   /** Throws ReplicaError without a change if a limit is reached or the id is already in use. */
   add(target: WatchRequestTarget): void;
-  /** If `add` would refuse the range for lack of a right, waits for the newest rights, or until a timeout. */
+  /**
+   * If `add` would refuse the range for lack of a user or right, waits for the newest rights. Rejects with not-ready if
+   * they don't arrive in time.
+   */
   awaitRights?(range: KeyRange): Promise<unknown> | undefined;
   /**
    * Ends a watch. It has no further output, not even `started`. Returns false if the watch doesn't exist or has already
