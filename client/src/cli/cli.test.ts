@@ -621,13 +621,17 @@ describe("the cluster", () => {
   });
 
   test.each([
-    ["a blank replica", 0n, "the replica is blank"],
-    ["a member that fetches its lost store", 5n, "the member has no data to compare yet: the store was lost"],
-  ])("hash says why %s has no data", async (_name, clusterId, text) => {
+    ["a blank replica", 0n, Role.UNINITIALIZED, "the replica is blank"],
+    [
+      "a member that fetches its lost store",
+      5n,
+      Role.UNINITIALIZED,
+      "the member has no data to compare yet: the store was lost",
+    ],
+    ["a removed member", 5n, Role.REMOVED, "the member was removed"],
+  ])("hash says why %s has no data", async (_name, clusterId, role, text) => {
     const header = { ...fake.header(), clusterId };
-    fake.hooks.maintenance = {
-      status: () => ({ header, role: Role.UNINITIALIZED, problems: ["the store was lost"] }),
-    };
+    fake.hooks.maintenance = { status: () => ({ header, role, problems: ["the store was lost"] }) };
     expect((await rstore(at("hash", "--only"))).stderr).toContain(text);
   });
 

@@ -257,9 +257,11 @@ function addHash(program: Command, io: CliIo): void {
     });
 }
 
-/** A replica without a role has no revision, and would refuse the hash until the deadline. */
+/** A replica that was removed or has no role has no revision, and would refuse the hash until the deadline. */
 async function memberStatus(client: Client, endpoint: string): Promise<ReplicaStatus> {
   const status = await client.status({ endpoint });
+  if (status.role === "removed")
+    throw new RstoreError("member-removed", "the member was removed, and has no data to compare");
   if (status.role !== "uninitialized") return status;
   if (isBlank(status))
     throw new RstoreError("not-initialized", "the replica is blank, and has no data to compare");
