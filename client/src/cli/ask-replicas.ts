@@ -7,7 +7,7 @@ import type { MemberList, ReplicaStatus } from "../types.ts";
 import { cannotCheckUser } from "./cannot-check-user.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes } from "./exit-codes.ts";
-import { isFromNewMember, knownMembers } from "./known-members.ts";
+import { knownMembers, omitsItsSender } from "./known-members.ts";
 
 export interface EndpointResult<T> {
   readonly endpoint: string;
@@ -195,11 +195,11 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
       .map(({ clientUrl }) => context.memberUrl(clientUrl))
       .filter((url) => url !== "");
     if (urls.length === 0) return { endpoints: context.endpoints };
-    if (isFromNewMember(list)) {
+    if (omitsItsSender(list)) {
       return {
         endpoints: [...new Set([...urls, ...context.endpoints])],
         incomplete:
-          "members may be missing, because a new member that has not caught up listed them: run this again, or ask another member",
+          "members may be missing, because a member that is being added or removed listed them: run this again, or ask another member",
       };
     }
     warnOfSharedUrls(context, list);

@@ -19,10 +19,13 @@ export async function knownMembers(client: Client): Promise<MemberList> {
 
 /** A member without a leader may be cut off, and have missed changes of membership. */
 function mayBeOutdated(list: MemberList): boolean {
-  return list.header.leaderId === 0n || isFromNewMember(list);
+  return list.header.leaderId === 0n || omitsItsSender(list);
 }
 
-/** A new member replays the log, and lists earlier members until it has the entry that adds it. */
-export function isFromNewMember({ header, members }: MemberList): boolean {
+/**
+ * A new member replays the log, and lists earlier members until it has the entry that adds it. A member that is being
+ * removed omits itself before the change is committed.
+ */
+export function omitsItsSender({ header, members }: MemberList): boolean {
   return header.leaderId !== 0n && !members.some(({ id }) => id === header.memberId);
 }
