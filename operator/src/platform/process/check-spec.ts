@@ -10,7 +10,6 @@ type Issue = z.core.$ZodIssue;
 const unusedFields = [
   "version",
   "image",
-  "clusterVersionMax",
   "imagePullPolicy",
   "imagePullSecrets",
   "storage.storageClassName",

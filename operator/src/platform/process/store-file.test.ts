@@ -107,7 +107,7 @@ test("fields without an effect on one machine are accepted and listed", () => {
   const other = parseStoreFile(
     `${head}spec:\n  clusterVersionMax: 2\n  recover: { plan: 56a5aea2a8764c43-3-90412 }\n`,
   );
-  expect(other.kind === "valid" && other.unused).toEqual(["spec.clusterVersionMax", "spec.recover"]);
+  expect(other.kind === "valid" && other.unused).toEqual(["spec.recover"]);
 });
 
 test("scaling changes the number only, and keeps comments", () => {

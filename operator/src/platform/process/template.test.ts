@@ -26,3 +26,9 @@ it("origins are passed on as browsers write them, because a replica does not sta
   expect(flags.join(" ")).toContain("--allowed-origins https://app.example,http://localhost:5173");
   expect(templateFrom(specSchema.parse({ allowedOrigins: [] })).flags).not.toContain("--allowed-origins");
 });
+
+it("clusterVersionMax is passed on, so that an older version can start on the data again", () => {
+  const { flags } = templateFrom(specSchema.parse({ clusterVersionMax: 1 }));
+  expect(flags.join(" ")).toContain("--cluster-version-max 1");
+  expect(templateFrom(specSchema.parse({})).flags).not.toContain("--cluster-version-max");
+});

@@ -21,6 +21,7 @@ export function templateFrom({
   auditLog,
   allowedOrigins,
   tracing,
+  clusterVersionMax,
 }: EffectiveSpec): Template {
   const quota =
     limits.storeQuota === undefined ? Math.floor(bytesOf(storage.size) / 2) : bytesOf(limits.storeQuota);
@@ -37,6 +38,7 @@ export function templateFrom({
     "allowed-origins": originsSetting(allowedOrigins),
     "trace-endpoint": tracing?.endpoint,
     "trace-sample-ratio": tracing?.sampleRatio,
+    "cluster-version-max": clusterVersionMax,
   };
   const flags = Object.entries(settings).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, String(value)],
