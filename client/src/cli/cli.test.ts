@@ -491,6 +491,7 @@ describe("the cluster", () => {
     fake.hooks.maintenance = { status: () => ({ header, role: Role.UNINITIALIZED }) };
     const { stderr } = await rstore(at("status", "--only"));
     expect(stderr).toContain('run "rstore bootstrap --peer-url http://HOST:4101" once');
+    expect(stderr).toMatch(/the operator creates or restores the cluster.*without the operator/s);
     expect(stderr).toContain("if the cluster exists already, don't");
     expect(stderr).not.toContain("majority");
   });

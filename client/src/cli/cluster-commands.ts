@@ -74,7 +74,12 @@ function addStatus(program: Command, io: CliIo): void {
       if (incomplete !== undefined && statuses.some(canListMembers)) context.progress(incomplete);
       if (statuses.every(isBlank)) {
         const bootstrap = typedCommand("rstore bootstrap --peer-url http://HOST:4101", io.env);
-        context.progress(`to create a new cluster, run "${bootstrap}" once, for one of its replicas`);
+        context.progress(
+          'on Kubernetes the operator creates or restores the cluster: see "kubectl describe rstore"',
+        );
+        context.progress(
+          `to create a new cluster without the operator, run "${bootstrap}" once, for one of its replicas`,
+        );
         context.progress(
           "if the cluster exists already, don't: the new one would have no data. Give --endpoints of its other members, and see docs/guide/standalone.md#a-lost-or-damaged-disk",
         );
