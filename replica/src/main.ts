@@ -70,6 +70,7 @@ async function main(): Promise<void> {
   );
   checkOptionValues(command, process.argv);
   command.parse();
+  avoidFastCalls();
   const flags: Record<string, unknown> = command.opts();
   const file = typeof flags.config === "string" ? flags.config : undefined;
   const readConfig = () => loadConfig(flags, process.env, file);
@@ -161,7 +162,6 @@ function end(error: unknown, log: ReplicaEvents): never {
   endProcess(fields.exitCode);
 }
 
-avoidFastCalls();
 ignoreDebuggerSignal();
 main().catch((error: unknown) => {
   const { message, exitCode, err } = fatalFields(diskFailure(error) ?? error);

@@ -1,5 +1,5 @@
 /** The kinds of values that settings have, with the advice for a value that is refused. */
-import { z } from "zod";
+import * as z from "zod";
 
 export const KIB = 1024;
 export const MIB = 1024 * KIB;

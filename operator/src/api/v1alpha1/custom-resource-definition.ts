@@ -1,4 +1,4 @@
-import { z } from "zod";
+import * as z from "zod";
 import { type CelRule, cel } from "./schema-parts.ts";
 import { specSchema } from "./spec-schema.ts";
 import { statusSchema, unseenStatus } from "./status-schema.ts";

@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import type * as z from "zod";
 import type { specSchema } from "./spec-schema.ts";
 
 /** `spec` with all defaults. */

@@ -1,5 +1,5 @@
 import { VOTERS_MAX } from "@rstore/proto/words/limits";
-import { z } from "zod";
+import * as z from "zod";
 import { accessSchema } from "./access-schema.ts";
 import { backupSchema, restoreSchema } from "./backup-schema.ts";
 import { recoverSchema } from "./recovery-schema.ts";

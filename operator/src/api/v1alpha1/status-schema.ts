@@ -1,4 +1,4 @@
-import { z } from "zod";
+import * as z from "zod";
 import { backupStatusSchema, restoreStatusSchema } from "./backup-schema.ts";
 import { recoveryStatusSchema } from "./recovery-schema.ts";
 import { timestamp } from "./schema-parts.ts";

@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import type * as z from "zod";
 import { bytesOf } from "../../api/v1alpha1/quantity.ts";
 import type { QuantityRange } from "../../api/v1alpha1/schema-parts.ts";
 import { quantityRanges, specSchema } from "../../api/v1alpha1/spec-schema.ts";

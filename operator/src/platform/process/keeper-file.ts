@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { z } from "zod";
+import * as z from "zod";
 import { readFileIfThere, writeFileDurably } from "./durable-file.ts";
 import { LocalError } from "./local-error.ts";
 import { slotsMax } from "./slot-address.ts";

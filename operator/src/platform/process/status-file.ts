@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { z } from "zod";
+import * as z from "zod";
 import { group, kind, version } from "../../api/v1alpha1/custom-resource-definition.ts";
 import type { EffectiveSpec } from "../../api/v1alpha1/effective-spec.ts";
 import { specSchema } from "../../api/v1alpha1/spec-schema.ts";
