@@ -2,13 +2,17 @@ import { setTimeout as timer } from "node:timers/promises";
 
 export interface EventuallyOptions {
   readonly timeoutMs?: number;
-  /** The pause between probes. By default a tenth of the time waited so far, from 25 to 250 ms. */
+  /** The pause between probes. By default it grows with the time waited so far, and with the time that a probe takes. */
   readonly intervalMs?: number;
 }
 
-/** Frequent probes take processor time from the replicas that a test waits for. */
 const intervalMinMs = 25;
-const intervalMaxMs = 250;
+const intervalMaxMs = 500;
+
+/** Probes take processor time from the replicas that a test waits for. On a busy machine they are slow, and become rare. */
+function pauseMs(waitedMs: number, probeMs: number): number {
+  return Math.min(Math.max(waitedMs / 8, 3 * probeMs, intervalMinMs), intervalMaxMs);
+}
 
 /**
  * Calls the probe until it returns a value other than undefined and false. If the probe throws, it is called again. At
@@ -23,6 +27,7 @@ export async function eventually<T>(
   const beganMs = performance.now();
   let last: unknown;
   for (;;) {
+    const probedMs = performance.now();
     try {
       const answer = await probe();
       if (answer !== undefined && answer !== false) return answer;
@@ -30,11 +35,12 @@ export async function eventually<T>(
     } catch (error) {
       last = error;
     }
-    const passedMs = performance.now() - beganMs;
+    const nowMs = performance.now();
+    const passedMs = nowMs - beganMs;
     if (passedMs >= timeoutMs) {
       const why = last === undefined ? "" : `: ${last instanceof Error ? last.message : String(last)}`;
       throw new Error(`not within ${timeoutMs} ms: ${what}${why}`, { cause: last });
     }
-    await timer(intervalMs ?? Math.min(Math.max(passedMs / 10, intervalMinMs), intervalMaxMs));
+    await timer(intervalMs ?? pauseMs(passedMs, nowMs - probedMs));
   }
 }
