@@ -1,6 +1,8 @@
+import { execFile } from "node:child_process";
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { build } from "esbuild";
 import { scratchDirectory } from "../cluster/reaper.ts";
 
@@ -18,6 +20,14 @@ export async function buildPrograms(): Promise<Programs> {
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
   await bundlePrograms(root, { replica: "replica/src/main.ts", operator: "operator/src/main.ts" }, folder);
   return { replica: join(folder, "replica.mjs"), operator: join(folder, "operator.mjs") };
+}
+
+/** Node.js writes its cache of compiled code only at a normal exit, and tests kill most of their processes. */
+export async function fillCompileCache(programs: Programs, folder: string): Promise<void> {
+  const env = { ...process.env, NODE_COMPILE_CACHE: folder };
+  for (const program of [programs.replica, programs.operator]) {
+    await promisify(execFile)(process.execPath, [program, "--version"], { env });
+  }
 }
 
 /** @param sources folder of the entry points */

@@ -22,6 +22,9 @@ import type { World } from "./world.ts";
 /** For two cores under load. */
 export const settleMs = 240_000;
 
+/** These stores are idle for most of their life, and then heartbeats are most of their work. */
+const fewHeartbeats = { heartbeatIntervalSeconds: 0.2 };
+
 interface RenderedDeployment {
   readonly spec: {
     readonly template: { readonly spec: { readonly containers: readonly { args: string[] }[] } };
@@ -158,7 +161,7 @@ export class Site {
       flags: this.#flags,
       podNamespace: this.namespace,
       podName: name,
-      cacheFolder: join(this.world.logs, "compiled"),
+      cacheFolder: this.world.compileCache,
       logFile: this.world.logFile(`${this.namespace}-${name}`),
     });
     this.#ends.push(() => operator.kill());
@@ -170,7 +173,7 @@ export class Site {
       apiVersion: "rstore.dev/v1alpha1",
       kind: "ReplicatedStore",
       metadata: { name: this.store, namespace: this.namespace },
-      spec: { storage: { size: "1Gi", storageClassName: "standard" }, ...spec },
+      spec: { storage: { size: "1Gi", storageClassName: "standard" }, raft: fewHeartbeats, ...spec },
     });
   }
 
@@ -189,10 +192,7 @@ export class Site {
   /** Waits until the store has its size and is settled. */
   settled(replicas: number, timeoutMs = settleMs): Promise<ReplicatedStoreStatus> {
     const what = `${this.namespace} to settle at ${replicas}`;
-    return eventually(what, async () => statusOfSettled(await this.read(), replicas), {
-      timeoutMs,
-      intervalMs: 100,
-    });
+    return eventually(what, async () => statusOfSettled(await this.read(), replicas), { timeoutMs });
   }
 
   /** Waits until the store has this number of voters and no other members. Replicas may be down. */
@@ -204,7 +204,7 @@ export class Site {
         const voters = members.filter(({ role }) => role === "Leader" || role === "Follower");
         return voters.length === replicas && members.length === replicas;
       },
-      { timeoutMs: settleMs, intervalMs: 100 },
+      { timeoutMs: settleMs },
     );
   }
 

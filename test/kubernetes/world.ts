@@ -4,7 +4,7 @@ import { AdminApi } from "./admin-api.ts";
 import { type ApiServer, startApiServer } from "./api-server.ts";
 import { requiredAssets } from "./assets.ts";
 import { Kubectl } from "./kubectl.ts";
-import { buildPrograms, type Programs } from "./programs.ts";
+import { buildPrograms, fillCompileCache, type Programs } from "./programs.ts";
 import { StandIn } from "./stand-in/stand-in.ts";
 import { UsedRights } from "./used-rights.ts";
 
@@ -31,6 +31,7 @@ export class World {
   static async start(): Promise<World> {
     const [server, programs] = await Promise.all([startApiServer(requiredAssets()), buildPrograms()]);
     const world = new World(server, programs);
+    await fillCompileCache(programs, world.compileCache);
     await world.kubectl.apply(customResourceDefinition());
     await world.kubectl.waitForDefinition("replicatedstores.rstore.dev");
     await world.standIn.start(nodes);
@@ -40,6 +41,11 @@ export class World {
   /** Folder of the logs of operators and replicas. */
   get logs(): string {
     return this.standIn.folder;
+  }
+
+  /** Folder of the code that V8 has compiled for operators and replicas. */
+  get compileCache(): string {
+    return join(this.logs, "compiled");
   }
 
   logFile(name: string): string {

@@ -8,7 +8,7 @@ const text = new TextEncoder();
  * The pause of a worker between operations. This gives enough load for the metrics and leaves CPU time for other
  * processes.
  */
-const pauseMs = 10;
+const pauseMs = 50;
 
 /** Calls of all kinds through each replica, until it is stopped. It counts failures. */
 export class Load {
@@ -58,11 +58,11 @@ export class Load {
       }));
       await kv.batch({ operations }, options);
     }
-    if (turn % 50 === 0) {
+    if (turn % 25 === 0) {
       await kv.range({ key: text.encode("load/"), prefix: true, limit: 10 }, options);
       await kv.put({ key, value: key, expectedModRevision: 1n }, options).catch(() => {});
       await fetch(`${url}/key/plain`, { method: "PUT", body: "1", signal: AbortSignal.timeout(2_000) });
     }
-    if (turn % 100 === 99) await kv.compact({ revision }, options);
+    if (turn % 50 === 49) await kv.compact({ revision }, options);
   }
 }

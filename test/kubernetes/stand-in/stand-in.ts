@@ -10,7 +10,9 @@ import type { ReplicaPod } from "./replica-pod.ts";
 import { keepStatefulSets } from "./stateful-sets.ts";
 import { growVolumes, localClass, releaseVolumes, schedulePods, topologyLabel } from "./volumes.ts";
 
-const roundMs = 150;
+/** The pause is as long as the round before it, so that the lists of a busy API server leave time for the stores. */
+const pauseMinMs = 150;
+const pauseMaxMs = 500;
 /** A search for garbage reads more objects than all the rest of a round. */
 const garbageEveryRounds = 6;
 
@@ -84,6 +86,7 @@ export class StandIn {
 
   async #keep(): Promise<void> {
     for (let round = 0; !this.#stopped; round += 1) {
+      const beganMs = performance.now();
       try {
         await this.#round();
         if (round % garbageEveryRounds === 0) await collectGarbage(this.#api);
@@ -92,7 +95,7 @@ export class StandIn {
         // The server may answer 429 when it has just begun to serve a resource.
         this.#failure = error as Error;
       }
-      await timer(roundMs);
+      await timer(Math.min(Math.max(performance.now() - beganMs, pauseMinMs), pauseMaxMs));
     }
   }
 
