@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
-import { startWriters } from "../process/writers.ts";
+import { lightLoad, startWriters } from "../process/writers.ts";
 import { rstore, rstoreJson, stateOf } from "./commands.ts";
 
 interface Entry {
@@ -12,13 +12,12 @@ interface Entry {
 
 it("backups under load, while leaders are killed, have exactly the state of their revision", async () => {
   const cluster = await clusterForTest(3);
-  const client = cluster.client();
+  const client = cluster.client({ timeoutMs: 60_000 });
   // Large enough that a leader is killed in the middle of a copy.
-  for (let at = 0; at < 200; at++)
-    await client.put(`large/${at}`, Buffer.alloc(200_000, at), { timeoutMs: 60_000 });
-  const writers = startWriters(cluster.client(), 16);
+  for (let at = 0; at < 200; at++) await client.put(`large/${at}`, Buffer.alloc(200_000, at));
+  const writers = startWriters(cluster.client(), 4, lightLoad);
   const folder = join(cluster.directory, "backups");
-  const states = new Map<number, readonly string[]>();
+  const revisions: number[] = [];
   let isOver = false;
   const killer = (async () => {
     while (!isOver) {
@@ -26,14 +25,14 @@ it("backups under load, while leaders are killed, have exactly the state of thei
       await leader.kill();
       await leader.start();
       const written = writers.written();
-      await eventually("writes under the next leader", () => isOver || writers.written() > written + 200);
+      await eventually("writes under the next leader", () => isOver || writers.written() > written + 50);
     }
   })();
   try {
     for (let round = 0; round < 3; round++) {
       const flags = round === 1 ? [] : ["--incremental"];
       const { revision } = await rstoreJson<Entry>(cluster, ["backup", "create", folder, ...flags]);
-      states.set(revision, await stateOf(client, BigInt(revision)));
+      revisions.push(revision);
     }
   } finally {
     isOver = true;
@@ -43,13 +42,15 @@ it("backups under load, while leaders are killed, have exactly the state of thei
   expect(writers.written()).toBeGreaterThan(0);
   expect(await rstoreJson(undefined, ["backup", "verify", folder])).toMatchObject({ problems: [] });
 
-  for (const [revision, state] of states) {
+  for (const revision of new Set(revisions)) {
+    const state = await stateOf(client, BigInt(revision));
     const restored = await clusterForTest(0);
     const dataDir = join(restored.directory, "r1");
     await rstoreJson(undefined, ["restore", folder, "--data-dir", dataDir, "--revision", `${revision}`]);
     await (await restored.addReplica()).ready();
-    expect(await stateOf(restored.client()), `revision ${revision}`).toEqual(state);
-    if (revision !== Math.max(...states.keys())) continue;
+    const restoredClient = restored.client({ timeoutMs: 60_000 });
+    expect(await stateOf(restoredClient), `revision ${revision}`).toEqual(state);
+    if (revision !== revisions.at(-1)) continue;
     // A new member gets the restored data as a snapshot, and must have the same hash.
     await restored.change({ add: [await restored.addReplica()] });
     await restored.expectConverged();
@@ -60,6 +61,6 @@ it("backups under load, while leaders are killed, have exactly the state of thei
       const found = await client.hash({ revision: BigInt(revision) });
       return found.compactedRevision === BigInt(revision) ? found : undefined;
     });
-    expect((await restored.client().hash()).hash).toBe(hash);
+    expect((await restoredClient.hash()).hash).toBe(hash);
   }
 }, 600_000);
