@@ -12,7 +12,7 @@ import type { Call } from "./calls.ts";
 import { describeFinding } from "./describe-difference.ts";
 import { findComparableEtcd } from "./find-etcd.ts";
 import { knownDifferences } from "./known-differences.ts";
-import { type ComparisonOptions, compareOnce, runComparison } from "./run-comparison.ts";
+import { type ComparisonOptions, compareOnce, roundCalls, runComparison } from "./run-comparison.ts";
 import { bootEtcd, bootRstore } from "./servers.ts";
 
 const found = findComparableEtcd();
@@ -25,6 +25,10 @@ const options: ComparisonOptions = {
   bootReference: () => bootEtcd(program),
   bootSubject: () => bootEtcd(program),
 };
+
+/** Each round of a comparison takes the next seed. */
+const rounds = 5;
+const firstSeeds = [0, 1, 2, 3].map((at) => Number(process.env.RSTORE_ETCD_SEED ?? 1) + at * rounds);
 
 /** Answers of one type that are changed before they are compared. */
 const tampered: Readonly<Record<string, (answer: never) => void>> = {
@@ -43,16 +47,19 @@ const tampered: Readonly<Record<string, (answer: never) => void>> = {
 };
 
 describe.skipIf(announced(missing))("the etcd API of rstore", { timeout: 600_000 }, () => {
-  it("answers as etcd does, on each of three replicas", async () => {
-    const { agreed, findings } = await runComparison({
-      ...options,
-      seed: Number(process.env.RSTORE_ETCD_SEED ?? 1),
-      calls: 5_000,
-      bootSubject: () => bootRstore(3),
-    });
-    expect(findings.map(describeFinding)).toEqual([]);
-    expect(agreed).toBe(5_000);
-  });
+  it.each(sample(firstSeeds, 1))(
+    "answers as etcd does, on each of three replicas (seed %i)",
+    async (seed) => {
+      const { agreed, findings } = await runComparison({
+        ...options,
+        seed,
+        calls: rounds * roundCalls,
+        bootSubject: () => bootRstore(3),
+      });
+      expect(findings.map(describeFinding)).toEqual([]);
+      expect(agreed).toBe(rounds * roundCalls);
+    },
+  );
 
   it("answers as etcd does to requests around the largest, and sends changes of their size to watches", async () => {
     const key = Buffer.from("a");

@@ -36,7 +36,7 @@ export interface ComparisonResult {
 }
 
 /** Calls in a round. Both stores are emptied before the next round, which has another seed. */
-const roundCalls = 250;
+export const roundCalls = 250;
 /** Rounds on the same clusters. New ones follow, to also test stores without history. */
 const clusterRounds = 100;
 const shrinkMaxMs = 30_000;

@@ -173,7 +173,7 @@ describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
   );
 
   // The first ones take the longest.
-  for (const { name, run } of sample(scenarios, 3, ({ name }) => name)) it(name, run);
+  for (const { name, run } of sample(scenarios, 2, ({ name }) => name)) it(name, run);
 });
 
 // With `--all` only.
