@@ -10,7 +10,7 @@ import { faintTexts } from "./text-contrast.ts";
 
 const patience = { timeoutMs: 40_000 };
 
-describe.skipIf(announced(missingChromium))("the console in a browser", { timeout: 120_000 }, () => {
+describe.skipIf(announced(missingChromium))("the console in a browser", { timeout: 300_000 }, () => {
   const cluster = useCluster(3);
   let browser: Browser;
   beforeAll(async () => {

@@ -10,7 +10,8 @@ import { cleanEnvironment } from "../cluster/replica-process.ts";
 import { Network, whyNoNamespaces } from "../namespaces/network.ts";
 import { copyCheckout, shellBlocks } from "./checkout.ts";
 
-const startTimeoutMs = 90_000;
+/** The first start in a checkout compiles its programs. */
+const startTimeoutMs = 240_000;
 /** npx is slow on a busy machine. */
 const commandTimeoutMs = 120_000;
 
