@@ -7,28 +7,27 @@ import { join } from "node:path";
  * Cleans up after this process, however it ends. A shell reads the resources from a pipe. When the pipe closes, it
  * kills the processes and deletes the namespaces and directories. It checks the command line of each process first,
  * because its id may have been reused. It also kills processes whose command line contains one of the directories.
- * Otherwise a replica that was suspended with SIGSTOP would outlive a killed test run.
+ * Otherwise a replica that was suspended with SIGSTOP would outlive a killed test run. The directories are the shell's
+ * arguments, because their paths may have spaces.
  */
 const script = `
-pids=""; dirs=""; namespaces=""
+pids=""; namespaces=""
 while read -r what value; do
   case "$what" in
     +) pids="$pids $value" ;;
     -) kept=""; for pid in $pids; do [ "$pid" = "$value" ] || kept="$kept $pid"; done; pids="$kept" ;;
-    d) dirs="$dirs $value" ;;
+    d) set -- "$@" "$value" ;;
     n) namespaces="$namespaces $value" ;;
   esac
 done
 for pid in $pids; do
   if tr '\\0' ' ' < "/proc/$pid/cmdline" 2>/dev/null | grep -q rstore; then kill -9 "$pid" 2>/dev/null; fi
 done
-for dir in $dirs; do
-  for process in /proc/[0-9]*; do
-    if tr '\\0' ' ' < "$process/cmdline" 2>/dev/null | grep -qF "$dir"; then kill -9 "\${process#/proc/}" 2>/dev/null; fi
-  done
+for dir in "$@"; do
+  for pid in $(printf '%s\\n' "$dir" | grep -lsF -f - /proc/[0-9]*/cmdline | cut -d / -f 3); do kill -9 "$pid" 2>/dev/null; done
 done
 for namespace in $namespaces; do ip netns del "$namespace" 2>/dev/null; done
-for dir in $dirs; do rm -rf "$dir"; done
+rm -rf "$@"
 `;
 
 let shell: ChildProcess | undefined;
