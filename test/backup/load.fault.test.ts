@@ -1,5 +1,7 @@
+import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import type { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { clusterForTest } from "../cluster/use-cluster.ts";
 import { lightLoad, startWriters } from "../process/writers.ts";
@@ -10,39 +12,39 @@ interface Entry {
   readonly afterRevision: number;
 }
 
+/** Kills the leader as soon as a backup begins to write into the folder. */
+async function restartLeaderAtNewFile(cluster: Cluster, folder: string): Promise<void> {
+  const before = readdirSync(folder).length;
+  const leader = await cluster.leader();
+  await eventually("the copy has begun", () => readdirSync(folder).length > before, { intervalMs: 5 });
+  await leader.restart();
+}
+
 it("backups under load, while leaders are killed, have exactly the state of their revision", async () => {
   const cluster = await clusterForTest(3);
   const client = cluster.client({ timeoutMs: 60_000 });
   // Large enough that a leader is killed in the middle of a copy.
-  for (let at = 0; at < 200; at++) await client.put(`large/${at}`, Buffer.alloc(200_000, at));
+  for (let at = 0; at < 60; at++) await client.put(`large/${at}`, Buffer.alloc(200_000, at));
   const writers = startWriters(cluster.client(), 4, lightLoad);
   const folder = join(cluster.directory, "backups");
+  mkdirSync(folder);
   const revisions: number[] = [];
-  let isOver = false;
-  const killer = (async () => {
-    while (!isOver) {
-      const leader = await cluster.leader();
-      await leader.kill();
-      await leader.start();
-      const written = writers.written();
-      await eventually("writes under the next leader", () => isOver || writers.written() > written + 50);
-    }
-  })();
   try {
-    for (let round = 0; round < 3; round++) {
-      const flags = round === 1 ? [] : ["--incremental"];
-      const { revision } = await rstoreJson<Entry>(cluster, ["backup", "create", folder, ...flags]);
+    for (const flags of [["--incremental"], [], ["--incremental"]]) {
+      const written = writers.written();
+      await eventually("more writes", () => writers.written() > written + 50);
+      const [{ revision }] = await Promise.all([
+        rstoreJson<Entry>(cluster, ["backup", "create", folder, ...flags]),
+        restartLeaderAtNewFile(cluster, folder),
+      ]);
       revisions.push(revision);
     }
   } finally {
-    isOver = true;
-    await killer;
     await writers.stop();
   }
-  expect(writers.written()).toBeGreaterThan(0);
   expect(await rstoreJson(undefined, ["backup", "verify", folder])).toMatchObject({ problems: [] });
 
-  for (const revision of new Set(revisions)) {
+  for (const revision of revisions) {
     const state = await stateOf(client, BigInt(revision));
     const restored = await clusterForTest(0);
     const dataDir = join(restored.directory, "r1");
