@@ -168,7 +168,7 @@ describe("a backup", () => {
     const folder = join(cluster().directory, "interrupted");
     mkdirSync(folder);
     const { child, ended } = start(cluster(), "backup", "create", folder, "--compression", "none");
-    await eventually("a part of a backup", () => readdirSync(folder).length > 0);
+    await eventually("a part of a backup", () => readdirSync(folder).length > 0, { intervalMs: 5 });
     child.kill("SIGKILL");
     await ended;
     expect(readdirSync(folder)).toEqual([expect.stringMatching(/^\.unfinished-/)]);

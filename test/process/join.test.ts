@@ -33,7 +33,9 @@ describe("replicas with --join", () => {
     await founder.start();
     // One of them crashes as soon as it is added, and then the leader.
     const [first, , , last] = newcomers;
-    await eventually("one is added", async () => (await first!.identity()).clusterId !== 0n);
+    await eventually("one is added", async () => (await first!.identity()).clusterId !== 0n, {
+      intervalMs: 25,
+    });
     await first!.restart();
     await founder.restart();
     await votersAre(cluster, "r1", "r2", "r3", "r4", "r5");

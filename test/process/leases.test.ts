@@ -40,7 +40,9 @@ describe("leases and sessions of a cluster", () => {
       expect(Number(remainingMs)).toBeGreaterThanOrEqual(leastMs - 1000);
       expect(Number(remainingMs)).toBeLessThanOrEqual(TTL_MS);
     }
-    await eventually("the key goes with its lease", async () => !(await isThere("held")));
+    await eventually("the key goes with its lease", async () => !(await isThere("held")), {
+      intervalMs: 100,
+    });
     expect(performance.now() - renewedMs).toBeGreaterThanOrEqual(TTL_MS);
     await first.start();
   });
@@ -52,7 +54,9 @@ describe("leases and sessions of a cluster", () => {
     await kvAt(clientUrl).put({ key: encode("left"), lease });
     const leader = await cluster().leader();
     await leader.kill();
-    await eventually("the key goes with its lease", async () => !(await isThere("left")));
+    await eventually("the key goes with its lease", async () => !(await isThere("left")), {
+      intervalMs: 100,
+    });
     // The response arrives shortly after the leader has granted the lease.
     expect(performance.now() - grantedMs).toBeGreaterThanOrEqual(TTL_MS - 1000);
     await leader.start();
