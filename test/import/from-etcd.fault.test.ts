@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as timer } from "node:timers/promises";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -9,6 +10,7 @@ import { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
+import { lightLoad } from "../process/writers.ts";
 import { EtcdApi, EtcdServer } from "./etcd-server.ts";
 import { ImportRun } from "./import-run.ts";
 import { RandomWorkload } from "./random-workload.ts";
@@ -52,6 +54,7 @@ class Writers {
       else if (kind === 5) await this.#api.put(key, `leased ${lane}.${at}`, lease);
       else await this.#api.put(key, `${lane}.${at}`);
       this.writes++;
+      await timer(lightLoad.pauseMs);
     }
   }
 
