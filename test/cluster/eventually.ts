@@ -9,7 +9,7 @@ export interface EventuallyOptions {
 const intervalMinMs = 25;
 const intervalMaxMs = 500;
 
-/** Probes take processor time from the replicas that a test waits for. On a busy machine they are slow, and become rare. */
+/** Probes take processor time from the replicas that a test waits for. So a slow probe is followed by a longer pause. */
 function pauseMs(waitedMs: number, probeMs: number): number {
   return Math.min(Math.max(waitedMs / 8, 3 * probeMs, intervalMinMs), intervalMaxMs);
 }

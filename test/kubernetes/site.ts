@@ -22,7 +22,7 @@ import type { World } from "./world.ts";
 /** For two cores under load. */
 export const settleMs = 240_000;
 
-/** These stores are idle for most of their life, and then heartbeats are most of their work. */
+/** The stores of these tests mostly wait. Fewer heartbeats save processor time meanwhile. */
 const fewHeartbeats = { heartbeatIntervalSeconds: 0.2 };
 
 interface RenderedDeployment {

@@ -6,8 +6,8 @@ import { setFlagsFromString } from "node:v8";
  * calls take about the same time.
  */
 export function avoidFastCalls(): void {
-  // After a change of flags, V8 rejects the compiled code that Node.js has for its own modules. This loads the largest
-  // one before, in half the time. Every call of Connect needs it.
+  // Connect needs `Headers`, whose module is large. Node.js has it precompiled, but V8 rejects that code once a flag has
+  // changed. So it is loaded first.
   void new Headers();
   setFlagsFromString("--no-turbo-fast-api-calls");
 }
