@@ -1,7 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as timer } from "node:timers/promises";
 import { SeededRandom } from "@rstore/proto/testing/seeded-random";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -10,8 +9,8 @@ import { Cluster } from "../cluster/cluster.ts";
 import { eventually } from "../cluster/eventually.ts";
 import { scratchDirectory } from "../cluster/reaper.ts";
 import { findEtcd } from "../etcd/find-etcd.ts";
-import { lightLoad } from "../process/writers.ts";
 import { EtcdApi, EtcdServer } from "./etcd-server.ts";
+import { EtcdWriters } from "./etcd-writers.ts";
 import { ImportRun } from "./import-run.ts";
 import { RandomWorkload } from "./random-workload.ts";
 
@@ -31,43 +30,6 @@ async function rstoreAsSource(): Promise<Source> {
 
 const [sourceName, startSource]: [string, () => Promise<Source>] =
   "program" in etcd ? ["etcd", () => EtcdServer.start(etcd.program)] : ["rstore", rstoreAsSource];
-
-/** Programs that use a few keys until they are stopped. */
-class Writers {
-  readonly #api: EtcdApi;
-  readonly #lanes: Promise<void>[];
-  #isOver = false;
-  writes = 0;
-
-  constructor(api: EtcdApi) {
-    this.#api = api;
-    this.#lanes = [1, 2, 3, 4].map((lane) => this.#run(lane));
-  }
-
-  async #run(lane: number): Promise<void> {
-    // Outlives the tests, which compare the keys.
-    const { ID: lease } = await this.#api.lease.leaseGrant({ TTL: 3_600n });
-    for (let at = 0; !this.#isOver; at++) {
-      const key = `work/${(at * lane * 7) % 50}`;
-      const kind = at % 7;
-      if (kind === 3) await this.#api.kv.deleteRange({ key: Buffer.from(key) });
-      else if (kind === 5) await this.#api.put(key, `leased ${lane}.${at}`, lease);
-      else await this.#api.put(key, `${lane}.${at}`);
-      this.writes++;
-      await timer(lightLoad.pauseMs);
-    }
-  }
-
-  async reach(more: number): Promise<void> {
-    const wanted = this.writes + more;
-    await eventually(`${more} more writes`, () => this.writes >= wanted);
-  }
-
-  async stop(): Promise<void> {
-    this.#isOver = true;
-    await Promise.all(this.#lanes);
-  }
-}
 
 describe(`an import from a running ${sourceName}`, () => {
   let source: Source;
@@ -92,7 +54,7 @@ describe(`an import from a running ${sourceName}`, () => {
   const expectSame = async () => expect(await to.contents()).toEqual(await from.contents());
 
   it("loses no write of programs that go on meanwhile, nor when rstore's leader is killed", async () => {
-    const writers = new Writers(from);
+    const writers = new EtcdWriters(from);
     await writers.reach(100);
     const following = run("--follow");
     await following.tells("following etcd");
