@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { eventually } from "./eventually.ts";
 import { scratchDirectory } from "./reaper.ts";
 
-/** Starts a process that waits, and has this argument. */
+/** Starts an idle process whose command line contains the argument. */
 function startWith(argument: string): ChildProcess {
   const child = spawn("sh", ["-c", "read line", argument]);
   onTestFinished(() => void child.kill("SIGKILL"));

@@ -26,7 +26,7 @@ const options: ComparisonOptions = {
   bootSubject: () => bootEtcd(program),
 };
 
-/** Each round of a comparison takes the next seed. */
+/** A test uses one seed for each of its rounds. The first seeds are that far apart, so no two tests make the same calls. */
 const rounds = 5;
 const firstSeeds = [0, 1, 2, 3].map((at) => Number(process.env.RSTORE_ETCD_SEED ?? 1) + at * rounds);
 

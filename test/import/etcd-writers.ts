@@ -3,7 +3,7 @@ import { eventually } from "../cluster/eventually.ts";
 import { lightLoad } from "../process/writers.ts";
 import type { EtcdApi } from "./etcd-server.ts";
 
-/** Programs that use a few keys until they are stopped. */
+/** Four loops that put and delete 50 keys of an etcd until they are stopped. */
 export class EtcdWriters {
   readonly #api: EtcdApi;
   readonly #lanes: Promise<void>[];

@@ -43,7 +43,7 @@ export class World {
     return this.standIn.folder;
   }
 
-  /** Folder of the code that V8 has compiled for operators and replicas. */
+  /** Folder of Node.js's compile cache. The stand-in's kubelet gives the same folder to replicas. */
   get compileCache(): string {
     return join(this.logs, "compiled");
   }

@@ -10,7 +10,7 @@ import type { ReplicaPod } from "./replica-pod.ts";
 import { keepStatefulSets } from "./stateful-sets.ts";
 import { growVolumes, localClass, releaseVolumes, schedulePods, topologyLabel } from "./volumes.ts";
 
-/** The pause is as long as the round before it, so that the lists of a busy API server leave time for the stores. */
+/** Bounds of the pause between rounds. After a slow round the pause is longer, which leaves processor time for replicas. */
 const pauseMinMs = 150;
 const pauseMaxMs = 500;
 /** A search for garbage reads more objects than all the rest of a round. */
