@@ -165,3 +165,38 @@ test("a compacted read during the commit does not repeat a transaction whose out
   expect(error).toBe(lost);
   expect(txn).toHaveBeenCalledOnce();
 });
+
+test("all reads of a transaction use the revision of the first one, also if they begin before its answer", async () => {
+  const revisions: (bigint | undefined)[] = [];
+  async function read({ revision }: { revision?: bigint }): Promise<object> {
+    // The store is at a later revision for each read.
+    return { header: { revision: BigInt(6 + revisions.push(revision)) }, keyValues: [], revision };
+  }
+  const store = { get: (_: unknown, options: object) => read(options), range: read } as unknown as Keyspace;
+  async function work(tx: Transaction): Promise<void> {
+    await Promise.all([tx.get("from"), tx.get("to")]);
+    await tx.list("fees/");
+  }
+  await transact(store, work, { timeoutMs: 600_000 });
+  expect(revisions).toEqual([undefined, 7n, 7n]);
+});
+
+test("a transaction does not find a key that it has deleted", async () => {
+  const store = {
+    get: async () => ({ header: { revision: 7n }, keyValue: { value: Buffer.from("1"), modRevision: 7n } }),
+    txn: async () => ({ succeeded: true }),
+  } as unknown as Keyspace;
+  async function work(tx: Transaction): Promise<(string | undefined)[]> {
+    const before = await tx.getText("stock");
+    tx.delete("stock");
+    return [before, await tx.getText("stock")];
+  }
+  expect(await transact(store, work, { timeoutMs: 600_000 })).toEqual(["1", undefined]);
+});
+
+test("a transaction is not repeated if its commit meets a compaction, and may have been applied before", async () => {
+  const unknown = new RstoreError("compacted", "revision 3 is compacted", { outcome: "unknown" });
+  const txn = vi.fn().mockRejectedValueOnce(unknown).mockResolvedValue({ succeeded: true });
+  const work = (tx: Transaction) => tx.put("stock", "2");
+  await expect(transact({ txn } as unknown as Keyspace, work, { timeoutMs: 600_000 })).rejects.toBe(unknown);
+});

@@ -36,6 +36,29 @@ test("a cache does not open if onChange throws for the first keys", async () => 
   await expect(PrefixCache.open(storeWith("{"), { onChange })).rejects.toThrow(SyntaxError);
 });
 
+test("a cache takes a state or a revision that arrives in parts only as a whole", async () => {
+  async function* changes(): AsyncGenerator<unknown> {
+    for (const revision of [1n, 2n]) {
+      for (const key of ["from", "to"]) {
+        const keyValue = { key: bytesFrom(key), value: bytesFrom(`${revision}`), modRevision: revision };
+        const events = [{ ...keyValue, keyValue, revision }];
+        yield { events, isState: revision === 1n, partial: key === "from", revision };
+      }
+    }
+    await new Promise(() => {});
+  }
+  const store = { watch: () => ({ changes }), calls: {} } as unknown as Keyspace;
+  const updates: string[][] = [];
+  const onChange = (events: readonly WatchEvent[]): void =>
+    void updates.push(events.map(({ key, value }) => `${textFrom(key)}=${textFrom(value)}`));
+  const cache = await PrefixCache.open(store, { onChange });
+  await cache.reached(2n);
+  expect(updates).toEqual([
+    ["from=1", "to=1"],
+    ["from=2", "to=2"],
+  ]);
+});
+
 /** Each state comes from another cluster, and has one key of the revision 2. `replace` ends the present cluster. */
 function replacedStore(
   ...states: readonly { revision: bigint; key: string; text: string; lease?: bigint }[]

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { limits } from "./limits.ts";
 import { LinearizableReads } from "./linearizable-reads.ts";
+import { ReplicaError } from "./replica-api.ts";
 
 function requests(reads: LinearizableReads): bigint[] {
   const ids: bigint[] = [];
@@ -30,6 +31,19 @@ describe("LinearizableReads", () => {
     expect(await state(read)).toBe("waiting");
     reads.serve(7n);
     expect(await state(read)).toBe("served");
+  });
+
+  test("a member that stops fails all its reads: confirmed, sent, waiting and later ones", async () => {
+    const reads = new LinearizableReads(limits);
+    const add = () => reads.add(100, () => {});
+    const confirmed = add();
+    reads.confirmed([{ requestId: requests(reads)[0]!, index: 7n }]);
+    const sent = add();
+    requests(reads);
+    const waiting = add();
+    reads.close(new ReplicaError("not-ready", "the replica stops"));
+    const states = await Promise.all([confirmed, sent, waiting, add()].map(state));
+    expect(states).toEqual(["failed", "failed", "failed", "failed"]);
   });
 
   test("a read that arrives after a request was sent waits for the next one (A11)", async () => {

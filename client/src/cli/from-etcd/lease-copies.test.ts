@@ -22,6 +22,34 @@ test("a copy is renewed while etcd's answer about its original is late, and no l
   expect(leases.takeLost()).toBe(false);
 }, 30_000);
 
+test("a lease exists in its last second, for which etcd reports a TTL of 0", async () => {
+  const etcd = { call: async () => ({ TTL: 0n, grantedTTL: 5n }) } as unknown as EtcdClient;
+  expect(await new LeaseCopies(etcd, {} as LeaseCalls, { isSameStore: false }).exists(7n)).toBe(true);
+});
+
+test.each([
+  ["is revoked if its original has ended", false, 1],
+  ["stays if its original has ended, and was granted again", true, 0],
+])("a copy without keys %s", async (_, isGrantedAgain, revokes) => {
+  const call = vi
+    .fn()
+    .mockResolvedValueOnce(alive)
+    .mockResolvedValueOnce({ TTL: -1n })
+    .mockResolvedValue(alive);
+  const revoke = vi.fn();
+  const rstore = {
+    keepAlive: async () => 10n,
+    get: async () => ({ keys: [] }),
+    revoke,
+  } as unknown as LeaseCalls;
+  const leases = new LeaseCopies({ call } as unknown as EtcdClient, rstore, { isSameStore: false });
+  await leases.ensure(7n);
+  await leases.renewAll();
+  if (isGrantedAgain) await leases.ensure(7n);
+  await leases.revokeEnded();
+  expect(revoke).toHaveBeenCalledTimes(revokes);
+});
+
 /** Copies of 250 leases in a store that answers no renewal until the test ends. */
 async function copiesOnSlowDisks(call: () => Promise<object>) {
   const flushed = Promise.withResolvers<void>();
