@@ -101,8 +101,9 @@ export const knownDifferences: readonly KnownDifference[] = [
   {
     call: "Range, Txn: a list by JSON or without a deadline that takes more than 5 s to read",
     etcd: "returns it",
-    rstore: "`request timed out`",
-    reason: "Other long reads wait for it. Read in pages, or raise `--request-timeout-ms`.",
+    rstore: "`request timed out`. Go's client tries a Range 100 times before it returns this error",
+    reason:
+      "Other long reads wait for it. Give a call by gRPC a deadline, read in pages, or raise `--request-timeout-ms`.",
   },
   {
     call: "More than 4,096 open calls on one connection, such as watches of jetcd, which has a call for each",
