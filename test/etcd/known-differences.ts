@@ -99,11 +99,11 @@ export const knownDifferences: readonly KnownDifference[] = [
       "A response is one message in memory. Read in pages, or raise `--inflight-max-bytes` or the memory limit.",
   },
   {
-    call: "Range, Txn: a list by JSON or without a deadline that takes more than 5 s to read",
+    call: "Range, Txn: a list that takes more than 60 s to read. By JSON or without a deadline also one that waits 5 s for other long lists, and a count that takes 5 s",
     etcd: "returns it",
-    rstore: "`request timed out`. Go's client tries a Range 100 times before it returns this error",
+    rstore: "`request timed out`. Go's client tries a Range up to 100 times before it returns this error",
     reason:
-      "Other long reads wait for it. Give a call by gRPC a deadline, read in pages, or raise `--request-timeout-ms`.",
+      "Four long lists are read at a time. Read in pages, give a call by gRPC a deadline, or raise `--request-max-timeout-ms` and `--request-timeout-ms`.",
   },
   {
     call: "More than 4,096 open calls on one connection, such as watches of jetcd, which has a call for each",

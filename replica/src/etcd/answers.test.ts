@@ -65,6 +65,31 @@ test.each([
   });
 });
 
+test("a list without a deadline of its own gets more time once, when it has got a place", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const spies = { takeRangePlace: vi.fn(queues.takeRangePlace), openScan: vi.fn(queues.openScan) };
+  await new Answers(10_000_000).read(spies, { deadlineMs: 100, extensionMs: 900 }, async (answer) => {
+    await answer.turn();
+    answer.take(1_000_000);
+    await answer.turn();
+    now.mockReturnValue(999);
+    await answer.turn(0);
+    await answer.turn();
+    now.mockReturnValue(1000);
+    await expect(answer.turn()).rejects.toThrow("the deadline passed");
+  });
+  expect(spies.takeRangePlace).toHaveBeenNthCalledWith(1, expect.any(Number), 100);
+  expect(spies.openScan.mock.calls).toEqual([[100], [1000]]);
+});
+
+test("a read that needs no place gets no more time", async () => {
+  const read = new Answers(10_000).read(queues, { deadlineMs: 0, extensionMs: 1e12 }, (answer) =>
+    answer.turn(),
+  );
+  await expect(read).rejects.toThrow("the deadline passed");
+});
+
 const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
 
 function callsOf(leases: LeaseReads): LeaseCalls {

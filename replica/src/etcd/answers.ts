@@ -37,13 +37,9 @@ export class Answers {
     this.#maxBytes = maxBytes;
   }
 
-  async read<T>(
-    queues: Queues,
-    { deadlineMs }: CallOptions,
-    run: (answer: Answer) => Promise<T>,
-  ): Promise<T> {
+  async read<T>(queues: Queues, call: CallOptions, run: (answer: Answer) => Promise<T>): Promise<T> {
     const memory = new ListMemory(this.#room);
-    const answer = new Answer(queues, deadlineMs, { encoding: this.#encoding, memory }, (bytes) =>
+    const answer = new Answer(queues, call, { encoding: this.#encoding, memory }, (bytes) =>
       this.#take(answer, bytes),
     );
     try {
@@ -74,6 +70,7 @@ export class Answer {
   bytes = 0;
   readonly memory: ListMemory;
   #deadlineMs: number;
+  #extensionMs: number;
   readonly #encoding: EncodingTime;
   readonly #take: (bytes: number) => void;
   readonly #queues: Queues;
@@ -83,13 +80,14 @@ export class Answer {
 
   constructor(
     queues: Queues,
-    deadlineMs: number,
+    { deadlineMs, extensionMs = 0 }: CallOptions,
     { encoding, memory }: { readonly encoding: EncodingTime; readonly memory: ListMemory },
     take: (bytes: number) => void,
   ) {
     this.memory = memory;
     this.#queues = queues;
     this.#deadlineMs = deadlineMs;
+    this.#extensionMs = extensionMs;
     this.#encoding = encoding;
     this.#take = take;
   }
@@ -130,6 +128,7 @@ export class Answer {
     if (itemsLeft === 0) this.leavePlace();
     else if (this.bytes > (itemsLeft > PAGE_MAX_ITEMS ? PLACELESS_MAX_BYTES : PLACELESS_PAGE_MAX_BYTES)) {
       this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#deadlineMs);
+      this.#extendDeadline();
     }
     this.#scanTurn ??= this.#queues.openScan(this.#deadlineMs);
     const encodedMs = this.#encoding.totalMs;
@@ -142,5 +141,17 @@ export class Answer {
       "deadline-exceeded",
       "the deadline passed before everything was read: read in pages",
     );
+  }
+
+  /**
+   * etcd has no deadline for a list, and Go's client repeats one that has timed out, 100 times. So a list that has got a
+   * place is completed. The wait for its first place keeps the short deadline, which limits the backlog.
+   */
+  #extendDeadline(): void {
+    if (this.#extensionMs === 0) return;
+    this.#deadlineMs += this.#extensionMs;
+    this.#extensionMs = 0;
+    // It has the old deadline, after which it would no longer wait for other scans.
+    this.#scanTurn = undefined;
   }
 }

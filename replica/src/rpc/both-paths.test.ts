@@ -287,12 +287,12 @@ describe.each(["grpc", "connect"] as const)("the fast path and the general path 
   });
 
   it.each([
-    ["none", {}, testLimits.defaultTimeoutMs],
-    ["250 ms", timeoutHeader("250m", "250")(protocol), 250],
-    ["too long", timeoutHeader("9999H", "9999999999")(protocol), testLimits.maxTimeoutMs],
+    ["none", {}, testLimits.defaultTimeoutMs, 55_000],
+    ["250 ms", timeoutHeader("250m", "250")(protocol), 250, 0],
+    ["too long", timeoutHeader("9999H", "9999999999")(protocol), testLimits.maxTimeoutMs, 0],
   ])(
     "give the replica the same deadline if the caller's timeout is %s",
-    async (_name, headers, timeoutMs) => {
+    async (_name, headers, timeoutMs, extensionMs) => {
       for (const harness of [harnesses.fast, harnesses.general]) {
         const beforeMs = performance.now();
         await runOn(harness, { name: "", method: "Put", body: putBody, headers: () => headers, code: 0 });
@@ -300,6 +300,7 @@ describe.each(["grpc", "connect"] as const)("the fast path and the general path 
         const { deadlineMs } = harness.api.calls[0]!.options as { deadlineMs: number };
         expect(deadlineMs).toBeGreaterThanOrEqual(beforeMs + timeoutMs);
         expect(deadlineMs).toBeLessThanOrEqual(afterMs + timeoutMs);
+        expect(harness.api.calls[0]!.options).toMatchObject({ extensionMs });
       }
     },
   );

@@ -8,6 +8,7 @@ import { connectErrorFromReplicaError, type ErrorDialect, replicaErrorFromUnknow
 /** The data that the client port passes to a service with each call. */
 export interface Call {
   readonly deadlineMs: number;
+  readonly extensionMs: number;
   readonly request: RequestContext;
   /** Set if the call is refused before its body is read. */
   readonly refusal: ConnectError | undefined;
@@ -34,7 +35,8 @@ export async function answerCall<Response>(
   const call = context.values.get(callKey);
   const deadlineMs = call?.deadlineMs ?? deadlineFrom(performance.now(), context.timeoutMs(), limits);
   try {
-    return await run(deadlineMs, call === undefined ? { deadlineMs } : callOptions(deadlineMs, call.request));
+    const given = call && callOptions(deadlineMs, call.request, call.extensionMs);
+    return await run(deadlineMs, given ?? { deadlineMs });
   } catch (thrown) {
     // A call that waits, such as one for a lock, ends like this when its caller disconnects.
     if (context.signal.aborted && thrown === context.signal.reason) throw thrown;
@@ -62,8 +64,8 @@ export async function* answerStream<Response>(
   }
 }
 
-export function callOptions(deadlineMs: number, request: RequestContext): CallOptions {
-  return { deadlineMs, requests: [request] };
+export function callOptions(deadlineMs: number, request: RequestContext, extensionMs = 0): CallOptions {
+  return { deadlineMs, extensionMs, requests: [request] };
 }
 
 export interface ReportTo {

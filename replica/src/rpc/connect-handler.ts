@@ -35,7 +35,13 @@ import {
   withPlainEnvelope,
 } from "./compression.ts";
 import { countedCodeOfAnswer } from "./counted-code.ts";
-import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
+import {
+  codeOfAbandoned,
+  deadlineFrom,
+  extensionFrom,
+  parseConnectTimeoutMs,
+  parseGrpcTimeoutMs,
+} from "./deadline.ts";
 import { connectErrorFromReplicaError, type ErrorDialect, requestTooLarge } from "./errors.ts";
 import { checkJsonWrite, writesKeys } from "./json-writes.ts";
 import {
@@ -275,6 +281,7 @@ class Exchange {
     this.#timeoutMs = timeoutMs;
     const values = createContextValues().set(callKey, {
       deadlineMs: this.#deadlineMs,
+      extensionMs: extensionFrom(timeoutMs, limits),
       request: this.#context,
       refusal: this.#refusal,
     });

@@ -25,6 +25,11 @@ export function deadlineFrom(arrivedMs: number, timeoutMs: number | undefined, l
   return arrivedMs + Math.min(timeoutMs ?? limits.defaultTimeoutMs, limits.maxTimeoutMs);
 }
 
+/** The time between the deadline of a call and the longest one, if the caller has set none. Otherwise 0. */
+export function extensionFrom(timeoutMs: number | undefined, limits: RpcLimits): number {
+  return timeoutMs === undefined ? limits.maxTimeoutMs - limits.defaultTimeoutMs : 0;
+}
+
 /**
  * The code that counts a call whose caller disconnected before the response. If the caller's own timeout passed, the
  * store was too slow or unavailable, which is an error of the store. The server nearly always sees the caller

@@ -16,7 +16,13 @@ import type { ClientApi, HotCall } from "./client-api.ts";
 import { isCompressed } from "./compression.ts";
 import type { ConnectHandlerOptions } from "./connect-handler.ts";
 import { countedCode } from "./counted-code.ts";
-import { codeOfAbandoned, deadlineFrom, parseConnectTimeoutMs, parseGrpcTimeoutMs } from "./deadline.ts";
+import {
+  codeOfAbandoned,
+  deadlineFrom,
+  extensionFrom,
+  parseConnectTimeoutMs,
+  parseGrpcTimeoutMs,
+} from "./deadline.ts";
 import type { ErrorDialect } from "./errors.ts";
 import { isTrailersOnly, sendTrailersOnly } from "./trailers-only.ts";
 import {
@@ -175,14 +181,15 @@ class FastCall implements StreamHandler {
   end(): void {
     if (this.#answered) return;
     const { method, protocol, timeoutMs, context } = this.#request;
+    const { limits } = this.#options;
     let work: Promise<FastResponse>;
     try {
-      const deadlineMs = deadlineFrom(this.#arrivedMs, timeoutMs, this.#options.limits);
+      const deadlineMs = deadlineFrom(this.#arrivedMs, timeoutMs, limits);
       const refusal = this.#admitted!.received(deadlineMs);
       if (refusal) throw refusal;
       const decode = protocol === "grpc" ? decodeGrpcRequest : decodeMessage;
       const message = decode(method.input, this.#takeBody());
-      work = method.run(message, callOptions(deadlineMs, context));
+      work = method.run(message, callOptions(deadlineMs, context, extensionFrom(timeoutMs, limits)));
     } catch (thrown) {
       this.#fail(this.#connectError(thrown));
       return;

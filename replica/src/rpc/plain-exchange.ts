@@ -4,7 +4,7 @@ import { type CallOptions, ReplicaError, type RpcLimits } from "../runtime/repli
 import { type Admission, type AdmittedRequest, envelopeBytes } from "./admission.ts";
 import { callOptions, type ReportTo } from "./call-context.ts";
 import { callerOf } from "./caller-credentials.ts";
-import { canceledCode, deadlineFrom } from "./deadline.ts";
+import { canceledCode, deadlineFrom, extensionFrom } from "./deadline.ts";
 import { requestTooLarge } from "./errors.ts";
 import { type FailOver, failOver } from "./fail-over.ts";
 import {
@@ -83,7 +83,8 @@ async function exchange(
   }
   const closed = new Promise((resolve) => response.once("close", resolve));
   try {
-    const options = callOptions(deadlineFrom(arrivedMs, undefined, limits), context);
+    const deadlineMs = deadlineFrom(arrivedMs, undefined, limits);
+    const options = callOptions(deadlineMs, context, extensionFrom(undefined, limits));
     const { refusal, answer, code } = await run(method, { request, admitted, options }, to);
     const finalAnswer = (method.failOver ?? failOver)(refusal, answer, request, response);
     admitted.answered(send({ answer: finalAnswer, code }));

@@ -178,6 +178,11 @@ describe.each([
     });
   });
 
+  it("allow a long list the longest deadline, because their callers can't set one", async () => {
+    await json("GET", "/key/a");
+    expect(harness.api.calls).toMatchObject([{ options: { extensionMs: 55_000 } }]);
+  });
+
   it("forward writes by default, and return the leader if forwarding is disabled", async () => {
     harness.api.role = "follower";
     harness.api.state = { ...harness.api.state, leaderId: 0xb2n };

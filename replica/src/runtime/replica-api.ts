@@ -59,6 +59,8 @@ export type WriteOutcome = WriteResult | { readonly type: "failed"; readonly err
 export interface CallOptions {
   /** On the clock of `performance.now()`, in milliseconds. */
   readonly deadlineMs: number;
+  /** The time by which a long list of the etcd API may exceed the deadline, once it is being read. */
+  readonly extensionMs?: number;
   /** The client requests behind this call. There are several if a member forwards their writes together. */
   readonly requests?: readonly RequestContext[];
 }
