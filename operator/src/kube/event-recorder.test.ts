@@ -17,7 +17,11 @@ function setup() {
     failed: (reason, message) => said.push(`${reason}: ${message}`),
   });
   const sent = () =>
-    [...client.objects.values()] as unknown as { note: string; series?: { count: number } }[];
+    [...client.objects.values()] as unknown as {
+      metadata: { name: string };
+      note: string;
+      series?: { count: number };
+    }[];
   return { client, clock, calls, said, events, sent };
 }
 
@@ -47,6 +51,14 @@ it("a repeated event is created once, and its count is updated from time to time
   });
   expect(calls).toEqual(["create", "patch", "patch", "patch"]);
   expect(sent()[0]?.series?.count).toBe(10);
+});
+
+it("names sort in the order of the events, because `kubectl describe` lists events by name", async () => {
+  const { events, sent } = setup();
+  const notes = Array.from({ length: 20 }, (_, i) => `step ${i}`);
+  await Promise.all(notes.map((note) => events.record(store(), event(note))));
+  const listed = sent().toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  expect(listed.map(({ note }) => note)).toEqual(notes);
 });
 
 it("an event is created again after ten minutes", async () => {

@@ -60,6 +60,8 @@ export class EventRecorder {
   readonly #sent = new Map<string, Sent>();
   /** By UID of the object. */
   readonly #allowances = new Map<string, Allowance>();
+  /** The time in the last Event's name, since the epoch. It grows with each Event. */
+  #namedAtMs = 0;
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
@@ -83,7 +85,7 @@ export class EventRecorder {
   async #create(object: KubernetesObject, event: EventText, key: string): Promise<void> {
     const { client, controller, instance, clock } = this.#options;
     const { name = "", namespace = "default", uid = "" } = object.metadata ?? {};
-    const eventName = `${name.slice(0, 230)}.${randomBytes(8).toString("hex")}`;
+    const eventName = `${name.slice(0, 230)}.${this.#nextSuffix()}`;
     const nowMs = clock.nowMs();
     keep(this.#sent, key, { name: eventName, count: 1, atMs: nowMs, countSentMs: nowMs });
     await client.create<EventsV1Event>({
@@ -95,6 +97,15 @@ export class EventRecorder {
       reportingInstance: instance,
       regarding: { apiVersion: object.apiVersion ?? "", kind: object.kind ?? "", name, namespace, uid },
     });
+  }
+
+  /**
+   * Names must sort by time. `kubectl describe` sorts by `lastTimestamp`, which this API refuses to set, and so keeps
+   * the order of the names. The random part separates the Events of two operators.
+   */
+  #nextSuffix(): string {
+    this.#namedAtMs = Math.max(Date.now(), this.#namedAtMs + 1);
+    return this.#namedAtMs.toString(16).padStart(12, "0") + randomBytes(4).toString("hex");
   }
 
   async #countUp(object: KubernetesObject, sent: Sent, nowMs: number): Promise<void> {
