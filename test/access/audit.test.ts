@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
 import { Client, type RstoreError } from "@rstore/client";
 import { AccessService, Right } from "@rstore/proto/rstore/v1/access";
@@ -91,4 +92,27 @@ it("the audit log names all keys of a request", () => {
   new Audit(log, "keys").record({ request: undefined, caller: undefined }, { type: "plan", txn }, "ok");
   const named = lines.flatMap((line) => line.replace(/^unknown plan ok: /, "").split(", "));
   expect(named).toEqual(keys.map((key) => `read ${key}`));
+});
+
+function loggedKeysOfRead(start: Buffer, end?: Buffer): unknown[] {
+  const logged: unknown[] = [];
+  const log = new ReplicaEvents({ level: "info", write: (_level, fields) => logged.push(fields.keys) });
+  const read = { type: "read", start, end } as const;
+  new Audit(log, "keys").record({ request: undefined, caller: undefined }, read, "ok");
+  return logged;
+}
+
+it("the audit log has the whole of a key of 400 characters", () => {
+  const key = "users/7".padStart(400, "folder/");
+  expect(loggedKeysOfRead(Buffer.from(key))).toEqual([`read ${key}`]);
+});
+
+it.each([
+  ["text", "k", "k".repeat(400)],
+  ["bytes", 0xff, `0x${"f".repeat(398)}`],
+])("the audit log tells the longest keys of %s apart by their hashes", (_, fill, shown) => {
+  const [start, end] = [Buffer.alloc(1_023, fill), Buffer.alloc(1_024, fill)];
+  const named = (key: Buffer) =>
+    `${shown}…sha256:${createHash("sha256").update(key).digest("hex").slice(0, 16)}`;
+  expect(loggedKeysOfRead(start, end)).toEqual([`read ${named(start)}..${named(end)}`]);
 });

@@ -5,10 +5,15 @@ import type { Need } from "./needs.ts";
 const KEY_MAX_CHARACTERS = 128;
 
 /** A key for people: text, or bytes in hexadecimal digits. */
-export function keyText(key: Uint8Array): string {
+export function wholeKeyText(key: Uint8Array): string {
   const bytes = Buffer.from(key);
   const text = bytes.toString();
-  return shortened(Buffer.from(text).equals(bytes) ? text : `0x${bytes.toString("hex")}`);
+  return Buffer.from(text).equals(bytes) ? text : `0x${bytes.toString("hex")}`;
+}
+
+/** The start of {@link wholeKeyText}, for the message of an error. */
+export function keyText(key: Uint8Array): string {
+  return shortened(wholeKeyText(key));
 }
 
 export function shortened(text: string): string {

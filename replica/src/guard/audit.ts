@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
-import { keyText, shortened } from "../access/key-text.ts";
+import { shortened as shortenedTo } from "@rstore/proto/words/shortened";
+import { shortened, wholeKeyText } from "../access/key-text.ts";
 import type { Action } from "../access/needs.ts";
 import { needsOf } from "../access/needs.ts";
 import type { AccessChange } from "../apply/access-change.ts";
@@ -12,6 +13,8 @@ import type { RequestContext } from "../runtime/request-context.ts";
 
 /** The log cuts off what a longer line names. */
 const LINE_MAX_CHARACTERS = 900;
+/** Both ends of a range fit into a line, with their hashes. */
+const KEY_MAX_CHARACTERS = 400;
 
 export interface AuditedRequest {
   readonly request: RequestContext | undefined;
@@ -26,7 +29,7 @@ export class Audit {
 
   constructor(log: Logger, mode: Exclude<AuditMode, "off">) {
     this.#log = log;
-    this.#showKey = mode === "keys" ? keyText : keyHash;
+    this.#showKey = mode === "keys" ? keyName : keyHash;
   }
 
   /** `answer` is `ok`, or the reason of an error. */
@@ -91,6 +94,12 @@ function linesOf(keys: readonly string[]): string[] {
     else lines[lines.length - 1] = `${last}, ${key}`;
   }
   return lines.length === 0 ? ["no keys"] : lines;
+}
+
+/** Keys that are cut to the same text differ in their hashes. */
+function keyName(key: Uint8Array): string {
+  const text = wholeKeyText(key);
+  return text.length <= KEY_MAX_CHARACTERS ? text : shortenedTo(text, KEY_MAX_CHARACTERS) + keyHash(key);
 }
 
 function keyHash(key: Uint8Array): string {
