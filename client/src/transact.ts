@@ -234,9 +234,10 @@ export async function transact<T>(
         attempts === 1 && attemptsMax > 1
           ? `and its timeout of ${timeoutMs} ms leaves no time for a second attempt`
           : `${attempts} times in a row`;
+      const remedy = attempts >= attemptsMax ? "raise attemptsMax" : "use a longer timeout";
       const message = isOnlyCompacted
         ? `the history was compacted while the transaction ran, ${how}. Nothing was written: keep more revisions, or make the function faster`
-        : `other clients changed the values that the transaction had read, ${how}. Nothing was written: read fewer keys or use a longer timeout`;
+        : `other clients changed the values that the transaction had read, ${how}. Nothing was written: read fewer keys or ${remedy}`;
       throw new RstoreError("compare-failed", message);
     }
     await pause(afterMs, signal);

@@ -89,6 +89,7 @@ describe("the client with real replicas", () => {
       { attemptsMax: 3 },
     );
     await expect(work).rejects.toMatchObject({ reason: "compare-failed", outcome: "not-applied" });
+    await expect(work).rejects.toThrow(/3 times in a row.* or raise attemptsMax$/);
     expect(await client.getText("busy")).toBe("other");
   });
 
