@@ -62,6 +62,23 @@ test.each([
   );
 });
 
+test.each([
+  ["secret", ""],
+  ["secret\n", "; the password ends with a line break, which counts as part of it"],
+  ["secret\r\n", "; the password ends with a line break, which counts as part of it"],
+  ["\uFEFFsecret", "; the password begins with a byte-order mark, which counts as part of it"],
+])(
+  "the refusal of the password %j names the characters that a file may have added",
+  async (password, hint) => {
+    const details = { applied: "no", facts: { subject: "password" } } as const;
+    const call = () => Promise.reject(new AttemptError("unauthenticated", "it is wrong", details));
+    const plain = { open: async () => ({ call }) } as unknown as ReplicaConnection;
+    const connection = connectAs({ user: "ada", password }, () => plain)("http://replica.example", () => {});
+    const expected = { ...details, reason: "unauthenticated", message: `it is wrong${hint}` };
+    await expect(connection.open()).rejects.toMatchObject(expected);
+  },
+);
+
 test("a function for the secret that never returns is called again for the next login", async () => {
   const token = vi.fn(async () => "second").mockReturnValueOnce(new Promise(() => {}));
   const connection = connectionWith(token);

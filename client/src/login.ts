@@ -133,10 +133,21 @@ async function logInWith(auth: Auth): Promise<LogIn> {
       const error = attemptErrorFrom(thrown);
       // Without access control, and at replicas that are too old for it, everybody may call.
       const isOff = error.reason === "access-refused" || error.reason === "unimplemented";
-      if (!isOff) throw error.notApplied();
+      if (!isOff) throw withPasswordHint(error.notApplied(), password);
       return { authorization: undefined, renewAtMs: performance.now() + tokenMaxAgeMs };
     }
   };
+}
+
+/** A password from a file often has these characters. They are not removed, because a password may contain them. */
+function withPasswordHint(error: AttemptError, password: string): AttemptError {
+  const { reason, applied, facts, endpointFailed, cause } = error;
+  if (reason !== "unauthenticated" || facts.subject !== "password") return error;
+  const hasLineEnd = /[\r\n]$/.test(password);
+  if (!hasLineEnd && !password.startsWith("\uFEFF")) return error;
+  const extra = hasLineEnd ? "ends with a line break" : "begins with a byte-order mark";
+  const message = `${error.message}; the password ${extra}, which counts as part of it`;
+  return new AttemptError(reason, message, { applied, facts, endpointFailed, cause });
 }
 
 /** Both transports throw for a character that a header can't have, and the error of `fetch` shows the token. */
