@@ -73,6 +73,15 @@ for number in range(4): store.Put(kv.PutRequest(key=b"big/%d" % number, value=by
 print(len(store.Delete(kv.DeleteRequest(key=b"big/", prefix=True, previous=True)).previous))
 `;
 
+// To show the default of two minutes, a store would have to be down for several minutes.
+it.each([
+  ["go-etcd.md", "go", /MaxDelay = 2 \* time\.Second.*WithConnectParams/s],
+  ["python-etcd.md", "python", /"grpc\.max_reconnect_backoff_ms", 2_000/],
+  ["python-grpc.md", "python", /"grpc\.max_reconnect_backoff_ms", 2_000/],
+])("%s limits the pause between attempts to connect", (page, language, setting) => {
+  expect(blocksOf(page, language).join()).toMatch(setting);
+});
+
 describe("examples/languages", () => {
   const cluster = useCluster(3);
 
