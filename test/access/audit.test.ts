@@ -116,3 +116,19 @@ it.each([
     `${shown}…sha256:${createHash("sha256").update(key).digest("hex").slice(0, 16)}`;
   expect(loggedKeysOfRead(start, end)).toEqual([`read ${named(start)}..${named(end)}`]);
 });
+
+it("the audit log has the whole name of a ServiceAccount of the greatest length", () => {
+  const lines: string[] = [];
+  const log = new ReplicaEvents({ level: "info", write: (_level, _fields, line) => lines.push(line) });
+  const user = `system:serviceaccount:${"n".repeat(63)}:${"a".repeat(253)}`;
+  const audit = new Audit(log, "keys");
+  const audited = { request: undefined, caller: undefined };
+  audit.login(undefined, user, "ok");
+  audit.record(audited, { type: "show-user", user }, "ok");
+  audit.record(audited, { type: "access", change: { action: "add-user", user, password: "" } }, "ok");
+  expect(lines).toEqual([
+    `${user} login ok: no keys`,
+    `unknown show-user ok: user ${user}`,
+    `unknown add-user ok: user ${user}`,
+  ]);
+});

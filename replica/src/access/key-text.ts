@@ -1,4 +1,4 @@
-import { shortened as shortenedTo } from "@rstore/proto/words/shortened";
+import { shortened } from "@rstore/proto/words/shortened";
 import type { KeyRange } from "../mvcc/types.ts";
 import type { Need } from "./needs.ts";
 
@@ -13,11 +13,7 @@ export function wholeKeyText(key: Uint8Array): string {
 
 /** The start of {@link wholeKeyText}, for the message of an error. */
 export function keyText(key: Uint8Array): string {
-  return shortened(wholeKeyText(key));
-}
-
-export function shortened(text: string): string {
-  return shortenedTo(text, KEY_MAX_CHARACTERS);
+  return shortened(wholeKeyText(key), KEY_MAX_CHARACTERS);
 }
 
 /** Completes "the user has no right to". Names only what the caller asked for, because the keys of others are secret. */

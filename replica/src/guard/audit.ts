@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { shortened as shortenedTo } from "@rstore/proto/words/shortened";
-import { shortened, wholeKeyText } from "../access/key-text.ts";
+import { shortened } from "@rstore/proto/words/shortened";
+import { wholeKeyText } from "../access/key-text.ts";
 import type { Action } from "../access/needs.ts";
 import { needsOf } from "../access/needs.ts";
 import type { AccessChange } from "../apply/access-change.ts";
@@ -41,7 +41,7 @@ export class Audit {
     }
     if (action.type === "show-user" || action.type === "show-role") {
       const subject = action.type === "show-user" ? `user ${action.user}` : `role ${action.role}`;
-      this.#write(request, caller?.user, action.type, [shortened(subject)], answer);
+      this.#write(request, caller?.user, action.type, [nameText(subject)], answer);
       return;
     }
     const ranges = needsOf(action).flatMap((need) => {
@@ -53,7 +53,7 @@ export class Audit {
 
   /** Contains no password, and no key that signs tokens. */
   #subjectsOf(change: AccessChange): string[] {
-    const subjects = namesIn(change).map(shortened);
+    const subjects = namesIn(change).map(nameText);
     if ("permission" in change) {
       subjects.push(`${change.permission.right} ${this.#showRange(change.permission)}`);
     }
@@ -72,7 +72,7 @@ export class Audit {
     keys: readonly string[],
     answer: string,
   ): void {
-    const caller = { request: request?.id ?? "", user: shortened(user), from: request?.credentials?.address };
+    const caller = { request: request?.id ?? "", user: nameText(user), from: request?.credentials?.address };
     for (const line of linesOf(keys)) {
       this.#log.record("audit.request", { ...caller, action, keys: line, answer });
     }
@@ -99,7 +99,12 @@ function linesOf(keys: readonly string[]): string[] {
 /** Keys that are cut to the same text differ in their hashes. */
 function keyName(key: Uint8Array): string {
   const text = wholeKeyText(key);
-  return text.length <= KEY_MAX_CHARACTERS ? text : shortenedTo(text, KEY_MAX_CHARACTERS) + keyHash(key);
+  return text.length <= KEY_MAX_CHARACTERS ? text : shortened(text, KEY_MAX_CHARACTERS) + keyHash(key);
+}
+
+/** The name of a user, a role or an issuer. */
+function nameText(name: string): string {
+  return keyName(Buffer.from(name));
 }
 
 function keyHash(key: Uint8Array): string {
