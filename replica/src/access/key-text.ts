@@ -4,16 +4,11 @@ import type { Need } from "./needs.ts";
 
 const KEY_MAX_CHARACTERS = 128;
 
-/** A key for people: text, or bytes in hexadecimal digits. */
-export function wholeKeyText(key: Uint8Array): string {
+/** A key for people: text, or bytes in hexadecimal digits. A longer one is cut, and ends with an ellipsis. */
+export function keyText(key: Uint8Array, maxCharacters = KEY_MAX_CHARACTERS): string {
   const bytes = Buffer.from(key);
   const text = bytes.toString();
-  return Buffer.from(text).equals(bytes) ? text : `0x${bytes.toString("hex")}`;
-}
-
-/** The start of {@link wholeKeyText}, for the message of an error. */
-export function keyText(key: Uint8Array): string {
-  return shortened(wholeKeyText(key), KEY_MAX_CHARACTERS);
+  return shortened(Buffer.from(text).equals(bytes) ? text : `0x${bytes.toString("hex")}`, maxCharacters);
 }
 
 /** Completes "the user has no right to". Names only what the caller asked for, because the keys of others are secret. */

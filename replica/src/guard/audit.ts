@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import { shortened } from "@rstore/proto/words/shortened";
-import { wholeKeyText } from "../access/key-text.ts";
+import { keyText } from "../access/key-text.ts";
 import type { Action } from "../access/needs.ts";
 import { needsOf } from "../access/needs.ts";
 import type { AccessChange } from "../apply/access-change.ts";
@@ -98,8 +97,8 @@ function linesOf(keys: readonly string[]): string[] {
 
 /** Keys that are cut to the same text differ in their hashes. */
 function keyName(key: Uint8Array): string {
-  const text = wholeKeyText(key);
-  return text.length <= KEY_MAX_CHARACTERS ? text : shortened(text, KEY_MAX_CHARACTERS) + keyHash(key);
+  const text = keyText(key, KEY_MAX_CHARACTERS);
+  return text.endsWith("…") ? text + keyHash(key) : text;
 }
 
 /** The name of a user, a role or an issuer. */
