@@ -14,6 +14,7 @@ import { type MembershipClient, type PeerCallOptions, withMembershipClient } fro
 import { admissionOf, countVoters, membersNamed, type Newcomer } from "../membership-target.ts";
 import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
+import { silentMs } from "./ask-replicas.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached, messageFrom } from "./exit-codes.ts";
 import { refuseTooManyMembers, refuseTooManyVoters } from "./member-limits.ts";
@@ -89,9 +90,21 @@ async function printListAfterChange(context: CommandContext, client: Client): Pr
   return list;
 }
 
+/** The client prefers a connected follower to a leader that is slow to connect, but only the leader knows the progress. */
+async function withProgress(context: CommandContext, client: Client, list: MemberList): Promise<MemberList> {
+  const { leaderUrl: endpoint } = client;
+  const { memberId, leaderId, clusterId } = list.header;
+  if (memberId === leaderId || endpoint === undefined) return list;
+  const second = await client.listMembers({ endpoint, timeoutMs: silentMs(context) }).catch(() => list);
+  return second.header.clusterId === clusterId ? second : list;
+}
+
 export async function listMembers(context: CommandContext, serializable: boolean): Promise<void> {
   const consistency = serializable ? "serializable" : "linearizable";
-  const list = await context.withClient((client) => client.listMembers({ consistency }));
+  const list = await context.withClient(async (client) => {
+    const first = await client.listMembers({ consistency });
+    return serializable ? first : await withProgress(context, client, first);
+  });
   if (list.members.length === 0) {
     context.progress(
       `member ${idText(list.header.memberId)} is new, and has not received the list of members yet: name only other members with --endpoints`,

@@ -187,6 +187,34 @@ test.each([
   expect(listed.stderr).toContain("rstore status");
 });
 
+/** Runs `member list` through the member "b", which knows the leader at this URL. */
+async function listThroughFollower(leaderUrl: string, timeout: string) {
+  const follower = await new FakeReplica().start();
+  onTestFinished(() => follower.stop());
+  const header = { ...leader.header(), memberId: 2n, leaderClientUrl: leaderUrl };
+  members = [voter(1n, "a", leaderUrl), voter(2n, "b", follower.url)];
+  follower.hooks = { cluster: { listMembers: () => ({ header, members, configurationIndex: index }) } };
+  return await runCli(["--endpoints", follower.url, "--timeout", timeout, "member", "list"]);
+}
+
+test("member list shows the progress that a distant leader knows, although a follower answers sooner", async () => {
+  const far = await new TcpProxy(leader.url, { handshakeMs: 500 }).start();
+  onTestFinished(() => far.stop());
+  expect(await listThroughFollower(far.url, "40s")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("replicate at 50"),
+    stderr: "",
+  });
+});
+
+test("member list shows the list of a follower if the leader is out of reach", async () => {
+  expect(await listThroughFollower("http://a:1", "5s")).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("voter, leader"),
+    stderr: expect.stringContaining("LOG is empty because b answered"),
+  });
+});
+
 test("a learner that lags is listed as lagging, and is promoted only when it keeps up", async () => {
   members.push({ ...voter(4n, "d", newcomer.url), kind: MemberKind.LEARNER });
   lagsForLists = 8;
