@@ -1,4 +1,13 @@
-import fs, { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, utimesSync } from "node:fs";
+import fs, {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -87,6 +96,22 @@ it("a backup is whole if the system takes only a part of each write, as on a dis
   await sink.write(Buffer.from("whole"));
   await sink.commit();
   expect(await readAll(target)).toBe("whole");
+});
+
+it("the error of a full disk names the hidden files that killed backups have left", async () => {
+  await using handle = await open(tmpdir());
+  using spy = vi.spyOn(Object.getPrototypeOf(handle), "write");
+  spy.mockRejectedValue(Object.assign(new Error("no space left"), { code: "ENOSPC" }));
+  const target = targetForTest();
+  const sink = await target.create(entry);
+  await expect(sink.write(Buffer.from("x"))).rejects.toThrow(/can't be written: no space left$/);
+  for (const name of [".unfinished-1", ".unfinished-2", "notes"]) {
+    writeFileSync(join(target.name, name), Buffer.alloc(1024));
+  }
+  await expect(sink.write(Buffer.from("x"))).rejects.toThrow(
+    `no space left. Hidden files of unfinished backups take 2.0 KiB: if no other backup runs, delete ${target.name}/.unfinished-*`,
+  );
+  await sink.abort();
 });
 
 it("errors name the file", async () => {

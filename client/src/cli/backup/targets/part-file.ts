@@ -1,13 +1,17 @@
 import { randomBytes } from "node:crypto";
-import { type FileHandle, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { systemCodeOf } from "@rstore/proto/words/system-errors";
 import { flushFolder } from "../../durable-folder.ts";
 import { flushFile } from "../../flush-file.ts";
 import { BackupError } from "../backup-error.ts";
+import { sizeText } from "../byte-progress.ts";
 import type { BackupSink } from "./target.types.ts";
 
 /** Names of files that are not complete begin with this. */
 export const PART_PREFIX = ".unfinished-";
+
+const noRoomCodes = new Set<unknown>(["ENOSPC", "EDQUOT"]);
 
 /** Writes a file under another name, and renames it when it is complete and durable. */
 export class PartFile implements BackupSink {
@@ -25,8 +29,8 @@ export class PartFile implements BackupSink {
     // Processes in different containers often have the same id.
     const draw = randomBytes(4).toString("hex");
     const part = join(dirname(path), `${PART_PREFIX}${draw}-${basename(path)}`);
-    const file = await open(part, "wx", 0o600).catch((cause: Error) => {
-      throw new BackupError(`${path} can't be written: ${cause.message}`, { cause });
+    const file = await open(part, "wx", 0o600).catch(async (cause: unknown) => {
+      throw await writeError(path, part, cause);
     });
     return new PartFile(path, part, file);
   }
@@ -38,7 +42,7 @@ export class PartFile implements BackupSink {
         at += bytesWritten;
       }
     } catch (cause) {
-      throw this.#error(cause);
+      throw await writeError(this.name, this.#part, cause);
     }
   }
 
@@ -49,16 +53,33 @@ export class PartFile implements BackupSink {
       await rename(this.#part, this.name);
       await flushFolder(dirname(this.name));
     } catch (cause) {
-      throw this.#error(cause);
+      throw await writeError(this.name, this.#part, cause);
     }
-  }
-
-  #error(cause: unknown): BackupError {
-    return new BackupError(`${this.name} can't be written: ${(cause as Error).message}`, { cause });
   }
 
   async abort(): Promise<void> {
     await this.#file.close().catch(() => {});
     await rm(this.#part, { force: true });
   }
+}
+
+/** On a full disk the error also names the files of killed backups, which neither `ls` nor `backup list` shows. */
+async function writeError(path: string, part: string, cause: unknown): Promise<BackupError> {
+  const bytes = noRoomCodes.has(systemCodeOf(cause)) ? await bytesOfOtherParts(part) : 0;
+  const parts = join(dirname(part), `${PART_PREFIX}*`);
+  const advice =
+    bytes === 0
+      ? ""
+      : `. Hidden files of unfinished backups take ${sizeText(bytes)}: if no other backup runs, delete ${parts}`;
+  return new BackupError(`${path} can't be written: ${(cause as Error).message}${advice}`, { cause });
+}
+
+async function bytesOfOtherParts(part: string): Promise<number> {
+  const folder = dirname(part);
+  let bytes = 0;
+  for (const name of await readdir(folder).catch(() => [])) {
+    if (!name.startsWith(PART_PREFIX) || name === basename(part)) continue;
+    bytes += (await stat(join(folder, name)).catch(() => undefined))?.size ?? 0;
+  }
+  return bytes;
 }
