@@ -10,7 +10,7 @@ import { type ChangeMembershipRequest, GetIdentityResponseSchema } from "@rstore
 import { createTestAuthority } from "@rstore/proto/testing/test-authority";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { runCli } from "../testing/cli-run.ts";
-import { farUrlOf, replica } from "../testing/client-harness.ts";
+import { closedUrl, farUrlOf, replica } from "../testing/client-harness.ts";
 import { FakeReplica, wireError } from "../testing/fake-replica.ts";
 import { TcpProxy } from "../testing/tcp-proxy.ts";
 
@@ -208,7 +208,7 @@ test("member list shows the progress that a distant leader knows, although a fol
 });
 
 test("member list shows the list of a follower if the leader is out of reach", async () => {
-  expect(await listThroughFollower("http://a:1", "5s")).toMatchObject({
+  expect(await listThroughFollower(await closedUrl(), "5s")).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("voter, leader"),
     stderr: expect.stringContaining("LOG is empty because b answered"),
