@@ -1,7 +1,12 @@
+import { create } from "@bufbuild/protobuf";
+import { Code } from "@connectrpc/connect";
+import { RangeRequestSchema } from "@rstore/proto/etcd/rpc";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { CallOptions, LeaseReads, ReplicaError, StateReads } from "../runtime/replica-api.ts";
+import { type CallOptions, type LeaseReads, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
+import { RequestContext } from "../runtime/request-context.ts";
 import { type Answer, Answers } from "./answers.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
+import { KvCalls } from "./kv-calls.ts";
 import { LeaseCalls } from "./lease-calls.ts";
 
 const call: CallOptions = { deadlineMs: Number.POSITIVE_INFINITY };
@@ -90,15 +95,54 @@ test("a read that needs no place gets no more time", async () => {
   await expect(read).rejects.toThrow("the deadline passed");
 });
 
+test("a list that starts again after a compaction keeps the time that it has got", async () => {
+  const now = vi.spyOn(performance, "now").mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const next = { start: Buffer.from("b"), end: undefined };
+  const rangeStep = vi
+    .fn()
+    .mockReturnValueOnce({ keyValues: [{ key: Buffer.from("a"), value: Buffer.alloc(1_000_000) }], next })
+    .mockImplementationOnce(() => {
+      now.mockReturnValue(500);
+      throw new ReplicaError("compacted", "revision 1 was compacted", { detail: { revision: 2n } });
+    })
+    .mockReturnValueOnce({ keyValues: [], next })
+    .mockReturnValueOnce({ keyValues: [] });
+  const kv = new KvCalls(partsOf({ rangeStep }), new Answers(10_000_000));
+  const list = create(RangeRequestSchema, { key: Buffer.from("a"), rangeEnd: Buffer.from("z") });
+  await expect(kv.range(list, { deadlineMs: 100, extensionMs: 900 })).resolves.toMatchObject({ count: 0n });
+});
+
+test("a list whose caller has disconnected ends, and leaves its place", async () => {
+  const leave = vi.fn();
+  const caller = new RequestContext("1", undefined, undefined);
+  const read = new Answers(10_000_000).read(
+    { ...queues, takeRangePlace: async () => leave },
+    { ...call, requests: [caller] },
+    async (answer) => {
+      answer.take(1_000_000);
+      await answer.turn();
+      caller.isClosed = true;
+      await answer.turn();
+    },
+  );
+  await expect(read).rejects.toMatchObject({ code: Code.Canceled });
+  expect(leave).toHaveBeenCalledOnce();
+});
+
 const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;
 
-function callsOf(leases: LeaseReads): LeaseCalls {
+function partsOf(state: Partial<StateReads>): EtcdParts {
   const api = {
     answerState: () => ({ clusterId: 1n, memberId: 1n, term: 1n, revision: 1n }),
     read: (_: unknown, now: (state: Partial<StateReads>) => unknown) =>
-      now({ leases, whenRoom: (_, read) => read(), ...queues }),
+      now({ ...state, whenRoom: (_, read) => read(), ...queues }),
   };
-  return new LeaseCalls({ api } as unknown as EtcdParts, new Answers(100_000_000));
+  return { api } as unknown as EtcdParts;
+}
+
+function callsOf(leases: LeaseReads): LeaseCalls {
+  return new LeaseCalls(partsOf({ leases }), new Answers(100_000_000));
 }
 
 test("a long list of leases or of their keys is read in several turns", async () => {

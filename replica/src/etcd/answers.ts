@@ -1,4 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { limitExceeded } from "../rpc/errors.ts";
 import { limits } from "../runtime/limits.ts";
 import { ITEM_OVERHEAD_BYTES } from "../runtime/read-memory.ts";
@@ -69,6 +70,7 @@ export class Answers {
 export class Answer {
   bytes = 0;
   readonly memory: ListMemory;
+  readonly #call: CallOptions;
   #deadlineMs: number;
   #extensionMs: number;
   readonly #encoding: EncodingTime;
@@ -80,16 +82,22 @@ export class Answer {
 
   constructor(
     queues: Queues,
-    { deadlineMs, extensionMs = 0 }: CallOptions,
+    call: CallOptions,
     { encoding, memory }: { readonly encoding: EncodingTime; readonly memory: ListMemory },
     take: (bytes: number) => void,
   ) {
     this.memory = memory;
     this.#queues = queues;
-    this.#deadlineMs = deadlineMs;
-    this.#extensionMs = extensionMs;
+    this.#call = call;
+    this.#deadlineMs = call.deadlineMs;
+    this.#extensionMs = call.extensionMs ?? 0;
     this.#encoding = encoding;
     this.#take = take;
+  }
+
+  /** The call with the deadline that this read has by now, for a read that starts again. */
+  get call(): CallOptions {
+    return { ...this.#call, deadlineMs: this.#deadlineMs, extensionMs: this.#extensionMs };
   }
 
   /** Counts a key, value or lease that stays in memory. */
@@ -128,6 +136,7 @@ export class Answer {
     if (itemsLeft === 0) this.leavePlace();
     else if (this.bytes > (itemsLeft > PAGE_MAX_ITEMS ? PLACELESS_MAX_BYTES : PLACELESS_PAGE_MAX_BYTES)) {
       this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#deadlineMs);
+      if (this.#call.requests?.[0]?.isClosed) throw new ConnectError("the caller has left", Code.Canceled);
       this.#extendDeadline();
     }
     this.#scanTurn ??= this.#queues.openScan(this.#deadlineMs);
@@ -145,13 +154,13 @@ export class Answer {
 
   /**
    * etcd has no deadline for a list, and Go's client repeats one that has timed out, 100 times. So a list that has got a
-   * place is completed. The wait for its first place keeps the short deadline, which limits the backlog.
+   * place has the longest deadline. The wait for its first place keeps the short deadline, which limits the backlog.
    */
   #extendDeadline(): void {
     if (this.#extensionMs === 0) return;
     this.#deadlineMs += this.#extensionMs;
     this.#extensionMs = 0;
-    // It has the old deadline, after which it would no longer wait for other scans.
+    // The scan is opened again with the new deadline. After the old one it would no longer wait for other scans.
     this.#scanTurn = undefined;
   }
 }

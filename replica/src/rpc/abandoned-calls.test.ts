@@ -4,6 +4,7 @@ import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import type { CallOptions } from "../runtime/replica-api.ts";
 import { abandonPipelined, cutOffCalls } from "../transport/http2/cancelled-calls-harness.ts";
 import { failureOf, type Harness, startHarness, until } from "./rpc-harness.ts";
 
@@ -65,6 +66,7 @@ describe.each([
     caller.abort();
     await failure;
     await noticed(client);
+    expect(harness.api.calls[0]).toMatchObject({ options: { requests: [{ isClosed: true }] } });
     release();
     const line = `{service="rstore.v1.KvService",method="Put",code="${code}"} 1\n`;
     await until(async () => (await harness.scrape()).includes(line), line);
@@ -75,6 +77,18 @@ describe.each([
     counted(0.75 * timeoutMs, "deadline_exceeded"));
 
   it("is counted as canceled if it had time left", () => counted(0.25 * timeoutMs, "canceled"));
+});
+
+it("the work for a plain HTTP request can see that its caller has disconnected", async () => {
+  const caller = new AbortController();
+  const answer = fetch(`${harness.baseUrl}/key/a`, { signal: caller.signal });
+  await until(() => harness.api.calls.length === 1, "a call");
+  const [context] = (harness.api.calls[0]!.options as CallOptions).requests!;
+  expect(context!.isClosed).toBe(false);
+  caller.abort();
+  await expect(answer).rejects.toThrow("aborted");
+  await until(() => context!.isClosed, "a closed request");
+  release();
 });
 
 describe.each([

@@ -215,6 +215,7 @@ class Exchange {
       leave();
     };
     this.#response.once("close", () => {
+      this.#context.isClosed = true;
       abandonedCode = this.#abandonedCode();
       done();
     });

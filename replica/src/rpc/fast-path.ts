@@ -143,7 +143,6 @@ class FastCall implements StreamHandler {
   #joinedChunks = 0;
   #answered = false;
   #working = false;
-  #closed = false;
   /** The code that counts the call if it is closed without a response. */
   #abandonedCode = "";
 
@@ -205,7 +204,7 @@ class FastCall implements StreamHandler {
   }
 
   closed(): void {
-    this.#closed = true;
+    this.#request.context.isClosed = true;
     this.#abandonedCode = codeOfAbandoned(performance.now() - this.#arrivedMs, this.#request.timeoutMs);
     // A cancelled call keeps its place while its work continues. Otherwise, callers could exceed the limit by
     // cancelling calls and sending new ones.
@@ -221,7 +220,7 @@ class FastCall implements StreamHandler {
   #succeed(response: FastResponse): void {
     this.#worked();
     const { method, protocol } = this.#request;
-    if (this.#closed) return;
+    if (this.#request.context.isClosed) return;
     try {
       const parts = Array.isArray(response) ? response : [toBinary(method.output, response)];
       if (protocol === "grpc") this.#respond(grpcHeaders, joinGrpcResponse(parts), okTrailers);
@@ -240,7 +239,7 @@ class FastCall implements StreamHandler {
   }
 
   #fail(error: ConnectError): void {
-    if (this.#closed || this.#answered) return;
+    if (this.#request.context.isClosed || this.#answered) return;
     this.#finish(countedCode(error));
     try {
       this.#sendError(error);
@@ -298,7 +297,7 @@ class FastCall implements StreamHandler {
 
   #worked(): void {
     this.#working = false;
-    if (this.#closed) this.#leave();
+    if (this.#request.context.isClosed) this.#leave();
   }
 
   #leave(): void {

@@ -81,7 +81,12 @@ async function exchange(
     send(method.refuse(admitted, to));
     return;
   }
-  const closed = new Promise((resolve) => response.once("close", resolve));
+  const closed = new Promise<void>((resolve) => {
+    response.once("close", () => {
+      context.isClosed = true;
+      resolve();
+    });
+  });
   try {
     const deadlineMs = deadlineFrom(arrivedMs, undefined, limits);
     const options = callOptions(deadlineMs, context, extensionFrom(undefined, limits));

@@ -28,6 +28,8 @@ export class RequestContext {
   readonly credentials: Credentials | undefined;
   /** Whether the caller tries other members if this one has no leader. */
   canFailOver = false;
+  /** Whether the response is closed. Work that is still in progress then has no caller. */
+  isClosed = false;
   /** The caller's trace context, which other members may use. */
   readonly trace: TraceContext | undefined;
   /** The times at which this member proposed and applied the write; 0 if it has not. */
