@@ -38,7 +38,7 @@ function addList(member: Command, io: CliIo): void {
     .option("--serializable", "according to the member that answers; needs no majority")
     .addHelpText("after", example("rstore member list"))
     .action(async ({ serializable = false }: { readonly serializable?: boolean }, command: Command) => {
-      const { listMembers } = await actions();
+      const { listMembers } = await import("./member-list.ts");
       await listMembers(new CommandContext(io, command), serializable);
     });
 }

@@ -95,7 +95,7 @@ export class Answer {
     this.#take = take;
   }
 
-  /** The call with the deadline that this read has by now, for a read that starts again. */
+  /** The options of the call with the current deadline. A read that starts again after a compaction uses them. */
   get call(): CallOptions {
     return { ...this.#call, deadlineMs: this.#deadlineMs, extensionMs: this.#extensionMs };
   }
@@ -160,7 +160,7 @@ export class Answer {
     if (this.#extensionMs === 0) return;
     this.#deadlineMs += this.#extensionMs;
     this.#extensionMs = 0;
-    // The scan is opened again with the new deadline. After the old one it would no longer wait for other scans.
+    // A scan stops waiting for its turn at the deadline that it was opened with, so it must be opened again.
     this.#scanTurn = undefined;
   }
 }
