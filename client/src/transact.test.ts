@@ -194,7 +194,7 @@ test("a transaction does not find a key that it has deleted", async () => {
   expect(await transact(store, work, { timeoutMs: 600_000 })).toEqual(["1", undefined]);
 });
 
-test("a transaction is not repeated if its commit meets a compaction, and may have been applied before", async () => {
+test("a transaction is not repeated if its commit fails as compacted with an unknown outcome", async () => {
   const unknown = new RstoreError("compacted", "revision 3 is compacted", { outcome: "unknown" });
   const txn = vi.fn().mockRejectedValueOnce(unknown).mockResolvedValue({ succeeded: true });
   const work = (tx: Transaction) => tx.put("stock", "2");

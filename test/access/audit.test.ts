@@ -102,7 +102,7 @@ function loggedKeysOfRead(start: Buffer, end?: Buffer): unknown[] {
   return logged;
 }
 
-it("the audit log has the whole of a key of 400 characters", () => {
+it("the audit log does not cut a key of 400 characters", () => {
   const key = "users/7".padStart(400, "folder/");
   expect(loggedKeysOfRead(Buffer.from(key))).toEqual([`read ${key}`]);
 });

@@ -70,7 +70,7 @@ test.each([
   });
 });
 
-test("a list without a deadline of its own gets more time once, when it has got a place", async () => {
+test("the default deadline of a long list is extended once, after its wait for other long lists", async () => {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const spies = { takeRangePlace: vi.fn(queues.takeRangePlace), openScan: vi.fn(queues.openScan) };
@@ -88,14 +88,14 @@ test("a list without a deadline of its own gets more time once, when it has got 
   expect(spies.openScan.mock.calls).toEqual([[100], [1000]]);
 });
 
-test("a read that needs no place gets no more time", async () => {
+test("the default deadline of a read that holds few keys is not extended", async () => {
   const read = new Answers(10_000).read(queues, { deadlineMs: 0, extensionMs: 1e12 }, (answer) =>
     answer.turn(),
   );
   await expect(read).rejects.toThrow("the deadline passed");
 });
 
-test("a list that starts again after a compaction keeps the time that it has got", async () => {
+test("a list that starts again after a compaction keeps its extended deadline", async () => {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const next = { start: Buffer.from("b"), end: undefined };
@@ -113,7 +113,7 @@ test("a list that starts again after a compaction keeps the time that it has got
   await expect(kv.range(list, { deadlineMs: 100, extensionMs: 900 })).resolves.toMatchObject({ count: 0n });
 });
 
-test("a list whose caller has disconnected ends, and leaves its place", async () => {
+test("a long list ends when its caller disconnects, so that the next one can begin", async () => {
   const leave = vi.fn();
   const caller = new RequestContext("1", undefined, undefined);
   const read = new Answers(10_000_000).read(

@@ -153,8 +153,9 @@ export class Answer {
   }
 
   /**
-   * etcd has no deadline for a list, and Go's client repeats one that has timed out, 100 times. So a list that has got a
-   * place has the longest deadline. The wait for its first place keeps the short deadline, which limits the backlog.
+   * Gives a list the longest deadline, if its caller has set none. etcd has no deadline for lists, and Go's client repeats a
+   * list that has timed out up to 100 times. A list that waits for other long lists keeps the default deadline, so that
+   * the backlog stays short.
    */
   #extendDeadline(): void {
     if (this.#extensionMs === 0) return;

@@ -95,7 +95,7 @@ function linesOf(keys: readonly string[]): string[] {
   return lines.length === 0 ? ["no keys"] : lines;
 }
 
-/** Keys that are cut to the same text differ in their hashes. */
+/** A key that is cut is followed by its hash, so that keys with the same start can be told apart. */
 function keyName(key: Uint8Array): string {
   const text = keyText(key, KEY_MAX_CHARACTERS);
   return text.endsWith("…") ? text + keyHash(key) : text;
