@@ -1,9 +1,7 @@
 import { create } from "@bufbuild/protobuf";
-import { Code } from "@connectrpc/connect";
 import { RangeRequestSchema } from "@rstore/proto/etcd/rpc";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { type CallOptions, type LeaseReads, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
-import { RequestContext } from "../runtime/request-context.ts";
 import { type Answer, Answers } from "./answers.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { KvCalls } from "./kv-calls.ts";
@@ -70,29 +68,21 @@ test.each([
   });
 });
 
-test("the default deadline of a long list is extended once, after its wait for other long lists", async () => {
+test.each([
+  ["a long list", 1_000_000, "takeRangePlace"],
+  ["a read that holds few keys", 0, "openScan"],
+] as const)("%s has the longest deadline if its caller has set none", async (_, bytes, queue) => {
   const now = vi.spyOn(performance, "now").mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const spies = { takeRangePlace: vi.fn(queues.takeRangePlace), openScan: vi.fn(queues.openScan) };
   await new Answers(10_000_000).read(spies, { deadlineMs: 100, extensionMs: 900 }, async (answer) => {
-    await answer.turn();
-    answer.take(1_000_000);
-    await answer.turn();
+    answer.take(bytes);
     now.mockReturnValue(999);
-    await answer.turn(0);
     await answer.turn();
     now.mockReturnValue(1000);
     await expect(answer.turn()).rejects.toThrow("the deadline passed");
   });
-  expect(spies.takeRangePlace).toHaveBeenNthCalledWith(1, expect.any(Number), 100);
-  expect(spies.openScan.mock.calls).toEqual([[100], [1000]]);
-});
-
-test("the default deadline of a read that holds few keys is not extended", async () => {
-  const read = new Answers(10_000).read(queues, { deadlineMs: 0, extensionMs: 1e12 }, (answer) =>
-    answer.turn(),
-  );
-  await expect(read).rejects.toThrow("the deadline passed");
+  expect(spies[queue].mock.lastCall?.at(-1)).toMatchObject({ deadlineMs: 1000 });
 });
 
 test("a list that starts again after a compaction keeps its extended deadline", async () => {
@@ -111,23 +101,6 @@ test("a list that starts again after a compaction keeps its extended deadline", 
   const kv = new KvCalls(partsOf({ rangeStep }), new Answers(10_000_000));
   const list = create(RangeRequestSchema, { key: Buffer.from("a"), rangeEnd: Buffer.from("z") });
   await expect(kv.range(list, { deadlineMs: 100, extensionMs: 900 })).resolves.toMatchObject({ count: 0n });
-});
-
-test("a long list ends when its caller disconnects, so that the next one can begin", async () => {
-  const leave = vi.fn();
-  const caller = new RequestContext("1", undefined, undefined);
-  const read = new Answers(10_000_000).read(
-    { ...queues, takeRangePlace: async () => leave },
-    { ...call, requests: [caller] },
-    async (answer) => {
-      answer.take(1_000_000);
-      await answer.turn();
-      caller.isClosed = true;
-      await answer.turn();
-    },
-  );
-  await expect(read).rejects.toMatchObject({ code: Code.Canceled });
-  expect(leave).toHaveBeenCalledOnce();
 });
 
 const request = { $typeName: "etcdserverpb.LeaseTimeToLiveRequest", ID: 1n, keys: true } as const;

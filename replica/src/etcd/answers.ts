@@ -1,6 +1,6 @@
 import { setImmediate as turn } from "node:timers/promises";
-import { Code, ConnectError } from "@connectrpc/connect";
 import { limitExceeded } from "../rpc/errors.ts";
+import { hasEnded } from "../runtime/call-end.ts";
 import { limits } from "../runtime/limits.ts";
 import { ITEM_OVERHEAD_BYTES } from "../runtime/read-memory.ts";
 import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
@@ -70,9 +70,7 @@ export class Answers {
 export class Answer {
   bytes = 0;
   readonly memory: ListMemory;
-  readonly #call: CallOptions;
-  #deadlineMs: number;
-  #extensionMs: number;
+  readonly #call: CallOptions & { deadlineMs: number };
   readonly #encoding: EncodingTime;
   readonly #take: (bytes: number) => void;
   readonly #queues: Queues;
@@ -88,16 +86,10 @@ export class Answer {
   ) {
     this.memory = memory;
     this.#queues = queues;
-    this.#call = call;
-    this.#deadlineMs = call.deadlineMs;
-    this.#extensionMs = call.extensionMs ?? 0;
+    // etcd has no deadline for reads, and Go's client repeats a read that has timed out up to 100 times.
+    this.#call = { ...call, deadlineMs: call.deadlineMs + (call.extensionMs ?? 0) };
     this.#encoding = encoding;
     this.#take = take;
-  }
-
-  /** The options of the call with the current deadline. A read that starts again after a compaction uses them. */
-  get call(): CallOptions {
-    return { ...this.#call, deadlineMs: this.#deadlineMs, extensionMs: this.#extensionMs };
   }
 
   /** Counts a key, value or lease that stays in memory. */
@@ -122,7 +114,7 @@ export class Answer {
     const startMs = performance.now();
     encode();
     const spentMs = performance.now() - startMs;
-    this.#deadlineMs += spentMs;
+    this.#call.deadlineMs += spentMs;
     this.#encoding.totalMs += spentMs;
   }
 
@@ -135,33 +127,18 @@ export class Answer {
   async turn(itemsLeft: number = Number.POSITIVE_INFINITY): Promise<void> {
     if (itemsLeft === 0) this.leavePlace();
     else if (this.bytes > (itemsLeft > PAGE_MAX_ITEMS ? PLACELESS_MAX_BYTES : PLACELESS_PAGE_MAX_BYTES)) {
-      this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#deadlineMs);
-      if (this.#call.requests?.[0]?.isClosed) throw new ConnectError("the caller has left", Code.Canceled);
-      this.#extendDeadline();
+      this.#leave ??= await this.#queues.takeRangePlace(this.bytes, this.#call);
     }
-    this.#scanTurn ??= this.#queues.openScan(this.#deadlineMs);
+    this.#scanTurn ??= this.#queues.openScan(this.#call);
     const encodedMs = this.#encoding.totalMs;
     await (this.#leave === undefined ? this.#scanTurn() : turn());
     // Lists with a place take turns. If the encoding of the others counted, they would all time out together.
-    if (this.#leave !== undefined) this.#deadlineMs += this.#encoding.totalMs - encodedMs;
+    if (this.#leave !== undefined) this.#call.deadlineMs += this.#encoding.totalMs - encodedMs;
     this.#turnMs = performance.now();
-    if (this.#turnMs < this.#deadlineMs) return;
+    if (!hasEnded(this.#call, this.#turnMs)) return;
     throw new ReplicaError(
       "deadline-exceeded",
       "the deadline passed before everything was read: read in pages",
     );
-  }
-
-  /**
-   * Gives a list the longest deadline, if its caller has set none. etcd has no deadline for lists, and Go's client repeats a
-   * list that has timed out up to 100 times. A list that waits for other long lists keeps the default deadline, so that
-   * the backlog stays short.
-   */
-  #extendDeadline(): void {
-    if (this.#extensionMs === 0) return;
-    this.#deadlineMs += this.#extensionMs;
-    this.#extensionMs = 0;
-    // A scan stops waiting for its turn at the deadline that it was opened with, so it must be opened again.
-    this.#scanTurn = undefined;
   }
 }

@@ -22,7 +22,7 @@ import { WriteCalls } from "../rpc/write-calls.ts";
 import { bytesOf } from "../runtime/read-memory.ts";
 import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import { rangesOf } from "../runtime/small-read.ts";
-import type { Answer, Answers } from "./answers.ts";
+import type { Answers } from "./answers.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./check-request.ts";
 import { headerFrom, messageFromKeyValue } from "./convert.ts";
 import { encodeTxn, type RangeEncoder } from "./encode-range.ts";
@@ -156,14 +156,12 @@ export class KvCalls {
     const consistency = isSerializable ? "serializable" : "linearizable";
     const paced = { ranges: () => rangesOf([operation]), isComposite: operation.type === "txn" };
     return pacedRead(api, { ...call, consistency, minRevision: 0n }, paced, async (state) => {
-      let last: Answer | undefined;
       for (;;) {
         const { revision } = api.answerState();
         try {
-          return await this.#answers.read(state, last?.call ?? call, (answer) => {
-            last = answer;
-            return run({ state, counts: this.#counts, answer }, revision);
-          });
+          return await this.#answers.read(state, call, (answer) =>
+            run({ state, counts: this.#counts, answer }, revision),
+          );
         } catch (thrown) {
           const compacted = thrown instanceof ReplicaError && thrown.reason === "compacted";
           if (!compacted || (thrown.detail.revision ?? 0n) <= revision) throw thrown;

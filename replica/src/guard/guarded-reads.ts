@@ -70,12 +70,12 @@ export class GuardedReads implements StateReads {
     return this.#replica.whenRoom({ ...options, ranges: () => options.ranges().filter(mayRead) }, read);
   }
 
-  openScan(deadlineMs: number): () => Promise<void> {
-    return this.#replica.openScan(deadlineMs);
+  openScan(call: CallOptions): () => Promise<void> {
+    return this.#replica.openScan(call);
   }
 
-  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void> {
-    return this.#replica.takeRangePlace(heldBytes, deadlineMs);
+  takeRangePlace(heldBytes: number, call: CallOptions): Promise<() => void> {
+    return this.#replica.takeRangePlace(heldBytes, call);
   }
 
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {

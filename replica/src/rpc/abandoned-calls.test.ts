@@ -4,7 +4,7 @@ import { type Client, createClient } from "@connectrpc/connect";
 import { createConnectTransport, createGrpcTransport } from "@connectrpc/connect-node";
 import { KvService } from "@rstore/proto/rstore/v1/kv";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import type { CallOptions } from "../runtime/replica-api.ts";
+import { type CallOptions, ReplicaError } from "../runtime/replica-api.ts";
 import { abandonPipelined, cutOffCalls } from "../transport/http2/cancelled-calls-harness.ts";
 import { failureOf, type Harness, startHarness, until } from "./rpc-harness.ts";
 
@@ -15,7 +15,10 @@ beforeEach(async () => {
   const held = new Promise<void>((resolve) => {
     release = resolve;
   });
-  harness.api.before = () => held;
+  harness.api.before = async () => {
+    await held;
+    throw new ReplicaError("deadline-exceeded", "a read ends like this when its caller has disconnected");
+  };
 });
 afterEach(() => {
   vi.restoreAllMocks();
@@ -42,6 +45,14 @@ function skip(ms: number): void {
   vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
 }
 
+/** Checks the code of the only call. */
+async function expectCounted(code: string): Promise<void> {
+  const counted = async () =>
+    /^rstore_rpc_requests_total.*code="(\w+)"\} 1$/m.exec(await harness.scrape())?.[1];
+  await until(async () => (await counted()) !== undefined, "a counted call");
+  expect(await counted()).toBe(code);
+}
+
 describe.each([
   ["gRPC", () => createGrpcTransport({ baseUrl: harness.baseUrl }), nextIsAnswered],
   [
@@ -66,7 +77,7 @@ describe.each([
     caller.abort();
     await failure;
     await noticed(client);
-    expect(harness.api.calls[0]).toMatchObject({ options: { requests: [{ isClosed: true }] } });
+    expect(harness.api.calls[0]).toMatchObject({ options: { caller: { isClosed: true } } });
     release();
     const line = `{service="rstore.v1.KvService",method="Put",code="${code}"} 1\n`;
     await until(async () => (await harness.scrape()).includes(line), line);
@@ -79,16 +90,17 @@ describe.each([
   it("is counted as canceled if it had time left", () => counted(0.25 * timeoutMs, "canceled"));
 });
 
-it("the work for a plain HTTP request can see that its caller has disconnected", async () => {
+it("a plain HTTP read that ends because its caller has disconnected is counted as canceled", async () => {
   const caller = new AbortController();
   const answer = fetch(`${harness.baseUrl}/key/a`, { signal: caller.signal });
   await until(() => harness.api.calls.length === 1, "a call");
-  const [context] = (harness.api.calls[0]!.options as CallOptions).requests!;
+  const context = (harness.api.calls[0]!.options as CallOptions).caller;
   expect(context!.isClosed).toBe(false);
   caller.abort();
   await expect(answer).rejects.toThrow("aborted");
   await until(() => context!.isClosed, "a closed request");
   release();
+  await expectCounted("canceled");
 });
 
 describe.each([
@@ -105,10 +117,7 @@ describe.each([
 
   // Other codes count as failures of the store, and raise an alert.
   async function expectCanceled(): Promise<void> {
-    const counted = async () =>
-      /^rstore_rpc_requests_total.*code="(\w+)"\} 1$/m.exec(await harness.scrape())?.[1];
-    await until(async () => (await counted()) !== undefined, "a counted call");
-    expect(await counted()).toBe("canceled");
+    await expectCounted("canceled");
     expect(harness.api.calls).toEqual([]);
   }
 

@@ -235,7 +235,7 @@ async function readGroup(context: ReadContext, { options, reads }: ReadGroup): P
       for (const { index, operation } of reads) {
         if (operation.case === "get") setResult(index, getResult(state, operation.value, budget));
       }
-      return readLong(context, state, reads, options.deadlineMs);
+      return readLong(context, state, reads, options);
     });
   } catch (thrown) {
     const error = replicaErrorFromUnknown(thrown);
@@ -247,10 +247,10 @@ async function readLong(
   { api, budget, setResult }: ReadContext,
   state: StateReads,
   reads: readonly Placed<Read>[],
-  deadlineMs: number,
+  call: CallOptions,
 ): Promise<void> {
   const { memberId } = api.answerState();
-  const slice = new TimeSlice(state, deadlineMs);
+  const slice = new TimeSlice(state, call);
   for (const { index, operation } of reads) {
     if (operation.case === "get") continue;
     try {
@@ -258,10 +258,10 @@ async function readLong(
       if (slice.isOver) await slice.renew(budget.takenBytes);
       if (api.answerState().memberId !== memberId) throw resetDuringRead();
       if (operation.case === "range") {
-        const value = await readRange(state, operation.value, deadlineMs, budget);
+        const value = await readRange(state, operation.value, call, budget);
         setResult(index, { case: "range", value });
       } else {
-        const value = await readTxn({ api, state, budget, slice, deadlineMs }, operation.value);
+        const value = await readTxn({ api, state, budget, slice, call }, operation.value);
         setResult(index, { case: "txn", value });
       }
     } catch (thrown) {

@@ -19,6 +19,7 @@ import { Store } from "../mvcc/store.ts";
 import { limits as runtimeLimits } from "../runtime/limits.ts";
 import { openLoneMember } from "../runtime/lone-member-harness.ts";
 import type { Replica } from "../runtime/replica.ts";
+import type { CallOptions } from "../runtime/replica-api.ts";
 import { testLimits } from "./fake-replica.ts";
 import { KvCalls } from "./kv-calls.ts";
 import { LeaseCalls } from "./lease-calls.ts";
@@ -218,6 +219,35 @@ it("etcd's sorted range needs a place to load large values", async () => {
   const places = vi.spyOn(api, "takeRangePlace");
   await etcd.range(create(EtcdRange, { ...large, key: Buffer.from("k"), minModRevision: 1n }), call);
   expect(places).toHaveBeenCalledOnce();
+});
+
+const countMany = { ...many, countOnly: true };
+const readsInSteps: Record<string, (call: CallOptions) => Promise<unknown>> = {
+  "a range": (call) => kv.range(create(RangeRequestSchema, { ...many, limit: 2000 }), call),
+  "a count": (call) => kv.range(create(RangeRequestSchema, countMany), call),
+  "a count in a transaction": (call) =>
+    kv.txn(create(TxnRequestSchema, { success: operations(1, "range", countMany) }), call),
+  "a count in a batch": async (call) => {
+    const request = create(BatchRequestSchema, { operations: operations(1, "range", countMany) });
+    const { result } = (await kv.batch(request, call)).results[0]!;
+    if (result.case === "error") throw new Error(result.value.message);
+  },
+  "a hash": (call) => api.hash(undefined, call),
+  "etcd's list": (call) => etcd.range(create(EtcdRange, many), call),
+  "etcd's filter": (call) => etcd.range(create(EtcdRange, { ...many, minModRevision: 1_000_000n }), call),
+};
+
+it.each(Object.entries(readsInSteps))("%s ends when its caller disconnects", async (_, read) => {
+  const caller = { isClosed: false };
+  await read({ ...call, caller });
+  caller.isClosed = true;
+  await expect(read({ ...call, caller })).rejects.toThrow("deadline");
+});
+
+it("a read leaves the wait for memory when its caller disconnects", async () => {
+  vi.spyOn(api.readMemory, "unsentBytes").mockReturnValue(Number.POSITIVE_INFINITY);
+  const read = kv.get(create(GetRequestSchema, large), { ...call, caller: { isClosed: true } });
+  await expect(read).rejects.toThrow("the read waited for other large reads");
 });
 
 it("a range stream whose caller has left takes no memory", async () => {

@@ -65,7 +65,7 @@ export async function* answerStream<Response>(
 }
 
 export function callOptions(deadlineMs: number, request: RequestContext, extensionMs = 0): CallOptions {
-  return { deadlineMs, extensionMs, requests: [request] };
+  return { deadlineMs, extensionMs, caller: request, requests: [request] };
 }
 
 export interface ReportTo {

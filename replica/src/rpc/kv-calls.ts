@@ -112,7 +112,7 @@ export class KvCalls {
     const ranges = () => rangesFromOperations([{ case: "range", value: request }]);
     return pacedRead(this.#api, readOptionsFromRequest(request, call), { ranges }, async (state) => {
       const header = this.#header();
-      const response = await readRange(state, request, call.deadlineMs, budget);
+      const response = await readRange(state, request, call, budget);
       // Other calls may have written during the read.
       response.header = request.revision === 0n ? { ...header, revision: response.revision } : header;
       return response;
@@ -144,8 +144,8 @@ export class KvCalls {
       { ranges, isComposite: true },
       async (state) => {
         const header = this.#header();
-        const slice = new TimeSlice(state, call.deadlineMs);
-        const response = await readTxn({ api, state, budget, slice, deadlineMs: call.deadlineMs }, request);
+        const slice = new TimeSlice(state, call);
+        const response = await readTxn({ api, state, budget, slice, call }, request);
         return { ...response, header: { ...header, revision: response.revision } };
       },
     );

@@ -8,7 +8,13 @@ import type {
 import type { WriteResult } from "../apply/operation.ts";
 import { assert } from "../assert.ts";
 import type { KeyValue } from "../mvcc/types.ts";
-import { type ReplicaApi, ReplicaError, type StateReads, type WriteOutcome } from "../runtime/replica-api.ts";
+import {
+  type CallOptions,
+  type ReplicaApi,
+  ReplicaError,
+  type StateReads,
+  type WriteOutcome,
+} from "../runtime/replica-api.ts";
 import { keyValueBytes, messageFromKeyValue, rangeFromRequest, revisionFromWire } from "./convert.ts";
 import { replicaErrorFromRefusal } from "./errors.ts";
 import type { ResponseBudget } from "./response-budget.ts";
@@ -35,10 +41,10 @@ export function readGet(
 export async function readRange(
   state: StateReads,
   request: RangeRequest,
-  deadlineMs: number,
+  call: CallOptions,
   budget: ResponseBudget,
 ): Promise<RangeResponse> {
-  const answer = await state.range(rangeFromRequest(request), { deadlineMs });
+  const answer = await state.range(rangeFromRequest(request), call);
   const { keyValues } = answer;
   let fitting = 0;
   while (fitting < keyValues.length && budget.take(keyValueBytes(keyValues[fitting]!))) fitting++;

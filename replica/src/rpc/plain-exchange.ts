@@ -107,9 +107,17 @@ async function run(
   try {
     return { answer: await method.run(plain), code: "ok" };
   } catch (refusal) {
-    if (refusal instanceof CallerLeft) return { answer: { status: 499, body: "" }, code: canceledCode };
+    if (refusal instanceof CallerLeft || isAbandonedRead(refusal, plain.options)) {
+      return { answer: { status: 499, body: "" }, code: canceledCode };
+    }
     return { ...method.refuse(refusal, to), refusal };
   }
+}
+
+/** Whether a read has ended before its deadline because its caller disconnected. This is no failure of the store. */
+function isAbandonedRead(thrown: unknown, { caller, deadlineMs }: CallOptions): boolean {
+  const hasEnded = thrown instanceof ReplicaError && thrown.reason === "deadline-exceeded";
+  return hasEnded && caller?.isClosed === true && performance.now() < deadlineMs;
 }
 
 /** The caller has disconnected before the end of its body. This must not count as a failure of the store. */

@@ -8,7 +8,7 @@ import type {
 } from "@rstore/proto/rstore/v1/kv";
 import type { TxnPlan } from "../apply/txn.ts";
 import { assert } from "../assert.ts";
-import { ReplicaError, type StateReads } from "../runtime/replica-api.ts";
+import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
 import { keyValueBytes } from "./convert.ts";
 import { replicaErrorFromRefusal } from "./errors.ts";
 import { type KvApi, readGet, readRange } from "./kv-results.ts";
@@ -21,7 +21,7 @@ interface TxnReadContext {
   readonly state: StateReads;
   readonly budget: ResponseBudget;
   readonly slice: TimeSlice;
-  readonly deadlineMs: number;
+  readonly call: CallOptions;
 }
 
 /**
@@ -72,7 +72,7 @@ async function readStep(
   { operation }: Operation,
   step: TxnPlan["steps"][number],
 ): Promise<OperationResult["result"]> {
-  const { state, budget, deadlineMs } = context;
+  const { state, budget, call } = context;
   switch (operation.case) {
     case "get": {
       const value = readGet(state, at(context, operation.value), undefined);
@@ -82,7 +82,7 @@ async function readStep(
       return { case: "get", value };
     }
     case "range": {
-      const value = await readRange(state, at(context, operation.value), deadlineMs, budget);
+      const value = await readRange(state, at(context, operation.value), call, budget);
       for (const keyValue of value.keyValues) context.takenBytes += keyValueBytes(keyValue);
       return { case: "range", value };
     }

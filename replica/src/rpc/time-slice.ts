@@ -1,6 +1,7 @@
 import { setImmediate as turn } from "node:timers/promises";
+import { hasEnded } from "../runtime/call-end.ts";
 import { limits } from "../runtime/limits.ts";
-import { ReplicaError, type StateReads } from "../runtime/replica-api.ts";
+import { type CallOptions, ReplicaError, type StateReads } from "../runtime/replica-api.ts";
 
 /**
  * The time for which the reads of one batch or transaction may keep the event loop. Each read is short, but thousands in a
@@ -9,12 +10,12 @@ import { ReplicaError, type StateReads } from "../runtime/replica-api.ts";
 export class TimeSlice {
   readonly #state: StateReads;
   #scanTurn: (() => Promise<void>) | undefined;
-  readonly #deadlineMs: number;
+  readonly #call: CallOptions;
   #endMs = performance.now() + limits.readTurnMaxMs;
 
-  constructor(state: StateReads, deadlineMs: number) {
+  constructor(state: StateReads, call: CallOptions) {
     this.#state = state;
-    this.#deadlineMs = deadlineMs;
+    this.#call = call;
   }
 
   get isOver(): boolean {
@@ -23,18 +24,18 @@ export class TimeSlice {
 
   /**
    * Lets other calls run, and begins a new slice. Like a long range, a large response needs a place to grow, so the
-   * caller must hold none. Rejects with a ReplicaError after the deadline.
+   * caller must hold none. Rejects with a ReplicaError if the call has ended.
    */
   async renew(heldBytes: number): Promise<void> {
-    if (performance.now() >= this.#deadlineMs) {
+    if (hasEnded(this.#call, performance.now())) {
       const message = "the deadline passed before everything was read: send fewer operations at once";
       throw new ReplicaError("deadline-exceeded", message);
     }
     if (heldBytes <= limits.smallReadMaxBytes) {
-      this.#scanTurn ??= this.#state.openScan(this.#deadlineMs);
+      this.#scanTurn ??= this.#state.openScan(this.#call);
       await this.#scanTurn();
     } else {
-      const leave = await this.#state.takeRangePlace(heldBytes, this.#deadlineMs);
+      const leave = await this.#state.takeRangePlace(heldBytes, this.#call);
       await turn();
       leave();
     }

@@ -38,10 +38,10 @@ export function tracedRead<T>(
 export function pacedRead<T>(
   api: Pick<ReplicaApi, "read">,
   options: ReadOptions,
-  { ranges, isComposite = false }: Omit<PacedOptions, "deadlineMs">,
+  { ranges, isComposite = false }: Pick<PacedOptions, "ranges" | "isComposite">,
   now: (state: StateReads) => T | Promise<T>,
 ): Promise<T> {
-  const paced = { deadlineMs: options.deadlineMs, ranges, isComposite };
+  const paced = { deadlineMs: options.deadlineMs, caller: options.caller, ranges, isComposite };
   return tracedRead(api, options, (state) => state.whenRoom(paced, () => now(state)));
 }
 

@@ -1,3 +1,5 @@
+import { type CallEnd, hasEnded } from "./call-end.ts";
+
 interface Waiter<Item> {
   readonly item: Item;
   /** At this time, the item has waited for half of the time that it had left. */
@@ -8,7 +10,7 @@ interface Waiter<Item> {
  * Work that waits. The queue returns the oldest item that is not late, or else the newest. Under overload, the oldest of
  * all is always close to its deadline, so no work would finish in the order of arrival.
  */
-export class DeadlineQueue<Item extends { readonly deadlineMs: number }> {
+export class DeadlineQueue<Item extends { readonly call: CallEnd }> {
   readonly #timely = new Set<Waiter<Item>>();
   #late: Item[] = [];
 
@@ -17,10 +19,10 @@ export class DeadlineQueue<Item extends { readonly deadlineMs: number }> {
   }
 
   add(item: Item, nowMs: number): void {
-    this.#timely.add({ item, lateMs: (nowMs + item.deadlineMs) / 2 });
+    this.#timely.add({ item, lateMs: (nowMs + item.call.deadlineMs) / 2 });
   }
 
-  /** The item may have expired. */
+  /** The call of the item may have ended. */
   take(nowMs: number): Item | undefined {
     for (const waiter of this.#timely) {
       this.#timely.delete(waiter);
@@ -30,14 +32,14 @@ export class DeadlineQueue<Item extends { readonly deadlineMs: number }> {
     return this.#late.pop();
   }
 
-  takeExpired(nowMs: number): Item[] {
-    const expired = this.#late.filter(({ deadlineMs }) => deadlineMs <= nowMs);
-    this.#late = this.#late.filter(({ deadlineMs }) => deadlineMs > nowMs);
+  takeEnded(nowMs: number): Item[] {
+    const ended = this.#late.filter(({ call }) => hasEnded(call, nowMs));
+    this.#late = this.#late.filter(({ call }) => !hasEnded(call, nowMs));
     for (const waiter of this.#timely) {
-      if (waiter.item.deadlineMs > nowMs) continue;
+      if (!hasEnded(waiter.item.call, nowMs)) continue;
       this.#timely.delete(waiter);
-      expired.push(waiter.item);
+      ended.push(waiter.item);
     }
-    return expired;
+    return ended;
   }
 }

@@ -1,5 +1,6 @@
 import type { StepTime } from "../mvcc/step-budget.ts";
 import type { KeyRange, KeyValue, RevisionRefusal } from "../mvcc/types.ts";
+import { hasEnded } from "./call-end.ts";
 import type { Clock } from "./clock.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import type { RangePlaces } from "./range-places.ts";
@@ -99,7 +100,7 @@ export class LongReads {
     let count = 0;
     let bytes = 0;
     let left: KeyRange | undefined = { start: request.start, end: request.end };
-    const scanTurn = this.#scans.open(options.deadlineMs);
+    const scanTurn = this.#scans.open(options);
     let heldBytes = 0;
     let leave: (() => void) | undefined;
     const { scanStepMaxKeys, smallReadMaxBytes } = this.#limits;
@@ -128,10 +129,10 @@ export class LongReads {
         left = step.next;
         if (left === undefined || count >= limit || bytes >= this.#responseMaxBytes) break;
         const isLarge = keyValues.length >= stepMaxKeys || heldBytes > smallReadMaxBytes;
-        if (isLarge) leave ??= await this.#places.take(heldBytes, options.deadlineMs);
+        if (isLarge) leave ??= await this.#places.take(heldBytes, options);
         stepMaxKeys = scanStepMaxKeys;
         await (leave === undefined ? scanTurn() : this.#turn());
-        if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
+        if (hasEnded(options, this.#clock.nowMs())) throw expiredError();
       }
     } finally {
       leave?.();
@@ -147,7 +148,7 @@ export class LongReads {
     request: RangeRequest & { readonly revision: bigint },
     options: CallOptions,
   ): Promise<boolean> {
-    const scanTurn = this.#scans.open(options.deadlineMs);
+    const scanTurn = this.#scans.open(options);
     let left: KeyRange | undefined = request;
     while (left !== undefined) {
       const { start, end } = left;
@@ -164,7 +165,7 @@ export class LongReads {
       if ("reason" in step || step.count > 0) return true;
       left = step.next;
       if (left !== undefined) await scanTurn();
-      if (this.#clock.nowMs() >= options.deadlineMs) throw expiredError();
+      if (hasEnded(options, this.#clock.nowMs())) throw expiredError();
     }
     return false;
   }
@@ -174,7 +175,7 @@ export class LongReads {
     let { appliedIndex, store } = machine;
     let hashing = store.hash(revision);
     let compactions = 0;
-    const scanTurn = this.#scans.open(options.deadlineMs);
+    const scanTurn = this.#scans.open(options);
     for (;;) {
       if (store !== machine.store) {
         ({ appliedIndex, store } = machine);
@@ -193,13 +194,13 @@ export class LongReads {
         hashing = store.hash(revision);
       }
       await scanTurn();
-      if (this.#clock.nowMs() >= options.deadlineMs) throw hashExpiredError(compactions);
+      if (hasEnded(options, this.#clock.nowMs())) throw hashExpiredError(compactions);
     }
   }
 
   async historyRemoved(machine: Pick<StateMachine, "store">, options: CallOptions): Promise<void> {
     while (machine.store.compactionPending) {
-      if (this.#clock.nowMs() >= options.deadlineMs) {
+      if (hasEnded(options, this.#clock.nowMs())) {
         const message = "the history is compacted, and was not removed from this member before the deadline";
         throw new ReplicaError("deadline-exceeded", message);
       }

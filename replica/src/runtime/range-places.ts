@@ -1,3 +1,4 @@
+import type { CallEnd } from "./call-end.ts";
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
@@ -27,9 +28,9 @@ export class RangePlaces {
 
   /**
    * Waits for a place for a range that has read `heldBytes`. Call the returned function once, when the range stops growing.
-   * Rejects with a ReplicaError after the deadline.
+   * Rejects with a ReplicaError if the call ends first.
    */
-  async take(heldBytes: number, deadlineMs: number): Promise<() => void> {
+  async take(heldBytes: number, call: CallEnd): Promise<() => void> {
     if (this.#waiting.size === 0 && this.#isFree) {
       this.#taken++;
       return this.#leave;
@@ -37,7 +38,7 @@ export class RangePlaces {
     this.#memory.waitingBytes += heldBytes;
     try {
       await new Promise<void>((begin, reject) => {
-        this.#waiting.add({ deadlineMs, begin, reject }, this.#clock.nowMs());
+        this.#waiting.add({ call, begin, reject }, this.#clock.nowMs());
         this.#setTick();
       });
       return this.#leave;
@@ -58,14 +59,14 @@ export class RangePlaces {
 
   readonly #beginWaiting = (): void => {
     const nowMs = this.#clock.nowMs();
-    for (const range of this.#waiting.takeExpired(nowMs)) range.reject(waitExpiredError());
+    for (const range of this.#waiting.takeEnded(nowMs)) range.reject(waitExpiredError());
     while (this.#waiting.size > 0 && this.#isFree) {
       this.#taken++;
       this.#waiting.take(nowMs)?.begin();
     }
   };
 
-  /** No event tells that a deadline has passed, or that callers have received their responses. */
+  /** No event tells that a call has ended, or that callers have received their responses. */
   readonly #setTick: () => void = oncePending(
     (run) => this.#clock.after(this.#limits.tickMs, run),
     () => {

@@ -1,4 +1,5 @@
 import type { KeyValue } from "../mvcc/types.ts";
+import type { CallEnd } from "./call-end.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError } from "./replica-api.ts";
 
@@ -47,7 +48,7 @@ export class ReadMemory {
 }
 
 export interface ReadWaiter {
-  readonly deadlineMs: number;
+  readonly call: CallEnd;
   readonly begin: () => void;
   readonly reject: (error: ReplicaError) => void;
 }

@@ -1,4 +1,5 @@
 import type { KeyValue } from "../mvcc/types.ts";
+import { hasEnded } from "./call-end.ts";
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
@@ -45,21 +46,22 @@ export class ReadPacer {
   }
 
   /**
-   * Runs the read at once if there is room, otherwise later. Rejects with a ReplicaError at the deadline. `isSmall` is called
-   * only if the read has to wait.
+   * Runs the read at once if there is room, otherwise later. Rejects with a ReplicaError if the call ends first.
+   * `isSmall` is called only if the read has to wait.
    */
   run<T>(
-    { deadlineMs, isComposite = false }: Omit<PacedOptions, "ranges">,
+    call: Omit<PacedOptions, "ranges">,
     isSmall: () => boolean,
     read: () => T | Promise<T>,
   ): T | Promise<T> {
+    const { isComposite = false } = call;
     if (!this.#hasWaiting && this.#hasRoom) {
       if (this.#uncountedReads < UNCOUNTED_READS_MAX) return this.#begin(read, isComposite);
       this.#setWhenCounted();
     } else this.#setNextTurn();
     return new Promise<T>((resolve, reject) => {
       const begin = (): void => resolve((async () => this.#begin(read, isComposite))());
-      this.#arrived.add({ deadlineMs, isSmall, begin, reject });
+      this.#arrived.add({ call, isSmall, begin, reject });
     });
   }
 
@@ -91,9 +93,9 @@ export class ReadPacer {
     this.#turnBytes = 0;
     this.#turnMs = 0;
     const nowMs = this.#clock.nowMs();
-    for (const read of this.#large.takeExpired(nowMs)) read.reject(waitExpiredError());
+    for (const read of this.#large.takeEnded(nowMs)) read.reject(waitExpiredError());
     for (const read of this.#arrived) {
-      if (read.deadlineMs > nowMs) continue;
+      if (!hasEnded(read.call, nowMs)) continue;
       this.#arrived.delete(read);
       read.reject(waitExpiredError());
     }
@@ -110,7 +112,7 @@ export class ReadPacer {
         return;
       }
       const read = this.#large.take(nowMs) ?? this.#takeArrived();
-      if (read.deadlineMs <= nowMs) read.reject(waitExpiredError());
+      if (hasEnded(read.call, nowMs)) read.reject(waitExpiredError());
       else read.begin();
     }
     const { mayBeginSmall } = this.#memory;
@@ -154,7 +156,7 @@ export class ReadPacer {
     this.#clock.soon(this.#nextTurn);
   }
 
-  /** No event tells that a deadline has passed, or that callers have received their responses. */
+  /** No event tells that a call has ended, or that callers have received their responses. */
   readonly #setTick = oncePending(
     (run) => this.#clock.after(this.#limits.tickMs, run),
     () => {

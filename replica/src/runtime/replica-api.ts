@@ -59,8 +59,13 @@ export type WriteOutcome = WriteResult | { readonly type: "failed"; readonly err
 export interface CallOptions {
   /** On the clock of `performance.now()`, in milliseconds. */
   readonly deadlineMs: number;
-  /** The time by which a long list of the etcd API may exceed the deadline, once it is being read. */
+  /** The time by which a read of the etcd API may exceed the deadline, once it has begun. */
   readonly extensionMs?: number;
+  /**
+   * Reads that wait or take several steps end when this caller disconnects. The steps of a call that must clean up after
+   * a disconnect, such as Lock, have none.
+   */
+  readonly caller?: Pick<RequestContext, "isClosed"> | undefined;
   /** The client requests behind this call. There are several if a member forwards their writes together. */
   readonly requests?: readonly RequestContext[];
 }
@@ -76,8 +81,7 @@ export interface ReadOptions extends CallOptions {
   readonly minRevision: bigint;
 }
 
-export interface PacedOptions {
-  readonly deadlineMs: number;
+export interface PacedOptions extends Pick<CallOptions, "deadlineMs" | "caller"> {
   /** Whether operations follow the first one in promise callbacks, as in a transaction. */
   readonly isComposite?: boolean;
   /** All keys that the read may return. Called only if the read has to wait. */
@@ -298,9 +302,9 @@ export interface StateReads {
   /** Runs `read` when other reads leave enough memory, usually at once. After a wait it sees a newer state. */
   whenRoom<T>(options: PacedOptions, read: () => T | Promise<T>): T | Promise<T>;
   /** Waits until a range that holds `heldBytes` may collect more keys with `rangeStep`. The result leaves the place. */
-  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void>;
-  /** For a read in steps without a place. The result waits for the turn of the next step, or for the deadline. */
-  openScan(deadlineMs: number): () => Promise<void>;
+  takeRangePlace(heldBytes: number, call: CallOptions): Promise<() => void>;
+  /** For a read in steps without a place. The result waits for the turn of the next step, or for the end of the call. */
+  openScan(call: CallOptions): () => Promise<void>;
   /** Synchronous. An undefined `revision` stands for the newest. Throws ReplicaError compacted or future-revision. */
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined;
   range(request: RangeRequest, options: CallOptions): Promise<RangeAnswer>;

@@ -266,12 +266,12 @@ export class Replica implements ReplicaApi, StateReads {
     });
   }
 
-  openScan(deadlineMs: number): () => Promise<void> {
-    return this.#scanTurns.open(deadlineMs);
+  openScan(call: CallOptions): () => Promise<void> {
+    return this.#scanTurns.open(call);
   }
 
-  takeRangePlace(heldBytes: number, deadlineMs: number): Promise<() => void> {
-    return this.#rangePlaces.take(heldBytes, deadlineMs);
+  takeRangePlace(heldBytes: number, call: CallOptions): Promise<() => void> {
+    return this.#rangePlaces.take(heldBytes, call);
   }
 
   get(key: Uint8Array, revision: bigint | undefined): KeyValue | undefined {

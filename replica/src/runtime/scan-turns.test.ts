@@ -15,7 +15,7 @@ function endsOf(
   const turns = new ScanTurns({ ...systemClock, nowMs: () => nowMs, soon });
   return Promise.all(
     scans.map(async ({ steps, deadlineMs = 10_000 }) => {
-      const turn = turns.open(deadlineMs);
+      const turn = turns.open({ deadlineMs });
       for (let step = 0; step < steps && nowMs < deadlineMs; step++) await turn();
       return nowMs;
     }),

@@ -1,3 +1,4 @@
+import type { CallEnd } from "./call-end.ts";
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import { oncePending } from "./once-pending.ts";
@@ -17,20 +18,20 @@ const ROW_MAX_STEPS = 64;
  */
 export class ScanTurns {
   readonly #clock: Clock;
-  readonly #waiting = new DeadlineQueue<{ readonly deadlineMs: number; readonly resume: () => void }>();
+  readonly #waiting = new DeadlineQueue<{ readonly call: CallEnd; readonly resume: () => void }>();
   readonly #continuing: (() => void)[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** The returned function waits until the scan may take its next step, or until the deadline, which the caller must check. */
-  open(deadlineMs: number): () => Promise<void> {
+  /** The returned function waits until the scan may take its next step, or until the call ends, which the scan must check. */
+  open(call: CallEnd): () => Promise<void> {
     let steps = 0;
     return () =>
       new Promise((resume) => {
         if (steps++ % ROW_MAX_STEPS > 0) this.#continuing.push(resume);
-        else this.#waiting.add({ deadlineMs, resume }, this.#clock.nowMs());
+        else this.#waiting.add({ call, resume }, this.#clock.nowMs());
         this.#setNextTurn();
       });
   }
@@ -42,7 +43,7 @@ export class ScanTurns {
 
   #nextTurn(): void {
     const nowMs = this.#clock.nowMs();
-    for (const { resume } of this.#waiting.takeExpired(nowMs)) resume();
+    for (const { resume } of this.#waiting.takeEnded(nowMs)) resume();
     for (let scans = 0; scans < TURN_MAX_SCANS; scans++) {
       const resume = this.#continuing.shift() ?? this.#waiting.take(nowMs)?.resume;
       resume?.();

@@ -34,8 +34,8 @@ export async function openSavedStore(): Promise<SavedStore> {
   const snapshots = (changed: Partial<Answers> = {}): Snapshots => {
     const state: StateReads = {
       whenRoom: (options, read) => api.whenRoom(options, read),
-      takeRangePlace: (heldBytes, deadlineMs) => api.takeRangePlace(heldBytes, deadlineMs),
-      openScan: (deadlineMs) => api.openScan(deadlineMs),
+      takeRangePlace: (heldBytes, call) => api.takeRangePlace(heldBytes, call),
+      openScan: (call) => api.openScan(call),
       get: (key, revision) => api.get(key, revision),
       range: (request, options) => api.range(request, options),
       rangeStep: (query) => api.rangeStep(query),
