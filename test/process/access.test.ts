@@ -119,6 +119,15 @@ it("a client certificate identifies a user, on each way that calls take", async 
     expect(await curl(version, `${url}/key/app/a`), version).toBe("200");
     expect(await curl(version, `${url}/key/other`), version).toBe("403");
   }
+  // Node.js sends no certificate if it lacks the key, and reports no error.
+  await expect(clientOf({ cert: alice.cert, key: "" }).get("app/a")).rejects.toMatchObject({
+    reason: "unauthenticated",
+    message: expect.stringContaining("the replica asked for a certificate, and got none"),
+  });
+  await expect(clientOf(await authority.issue("")).get("app/a")).rejects.toMatchObject({
+    reason: "unauthenticated",
+    message: expect.stringContaining("must have exactly one common name"),
+  });
 });
 
 it("with --metrics-access users, the metrics port serves probes to everybody, and the rest to users only", async () => {

@@ -51,7 +51,7 @@ export class Identities implements Logins {
     }
     if (token === undefined) {
       const name = credentials?.certificateName;
-      if (name === undefined) throw loginMissing();
+      if (name === undefined) throw loginMissing(credentials?.certificateProblem);
       return callerNamed(name, rules);
     }
     const known = this.#tokens.known(token, rules);

@@ -11,21 +11,32 @@ const addressKey = Symbol("address of the caller");
 /** A socket, or the HTTP/2 session of a connection within this process. */
 export type CallerSocket = object;
 
-type CallerTls = Pick<Credentials, "certificateName" | "isEncrypted">;
-type WithTls = Partial<Pick<TLSSocket, "encrypted" | "authorized" | "getPeerCertificate">> & {
-  [tlsKey]?: CallerTls;
-};
+type CallerCertificate = Pick<Credentials, "certificateName" | "certificateProblem">;
+type CallerTls = CallerCertificate & Pick<Credentials, "isEncrypted">;
+type WithTls = Partial<
+  Pick<TLSSocket, "encrypted" | "authorized" | "authorizationError" | "getPeerCertificate">
+> & { [tlsKey]?: CallerTls };
 
 function tlsOf(socket: WithTls): CallerTls {
-  socket[tlsKey] ??= { certificateName: certificateNameOf(socket), isEncrypted: socket.encrypted === true };
+  socket[tlsKey] ??= { ...certificateOf(socket), isEncrypted: socket.encrypted === true };
   return socket[tlsKey];
 }
 
-/** Certificates of unknown authorities have no name. */
-function certificateNameOf(socket: WithTls): string | undefined {
+/** Certificates of unknown authorities have no name. Their callers are refused before their first call. */
+function certificateOf(socket: WithTls): CallerCertificate {
+  // Node.js sets `authorized` or `authorizationError` only if the port has asked for a certificate.
+  if (socket.authorized !== true) {
+    return {
+      certificateName: undefined,
+      certificateProblem: socket.authorizationError ? "not-sent" : undefined,
+    };
+  }
+  const certificate = socket.getPeerCertificate?.();
   // Some certificates have several names, of which none is the caller's.
-  const name: unknown = socket.authorized === true ? socket.getPeerCertificate?.().subject?.CN : undefined;
-  return typeof name === "string" && name !== "" ? name : undefined;
+  const name: unknown = certificate?.subject?.CN;
+  if (typeof name === "string" && name !== "") return { certificateName: name };
+  // A resumed session can be authorized without a certificate.
+  return { certificateName: undefined, certificateProblem: certificate?.raw ? "no-name" : "not-sent" };
 }
 
 type WithAddress = { readonly remoteAddress?: string | undefined; [addressKey]?: string | undefined };
@@ -79,6 +90,10 @@ export class CallerCredentials implements Credentials {
 
   get certificateName(): string | undefined {
     return tlsOf(this.#socket).certificateName;
+  }
+
+  get certificateProblem(): Credentials["certificateProblem"] {
+    return tlsOf(this.#socket).certificateProblem;
   }
 
   get isEncrypted(): boolean {

@@ -1,4 +1,5 @@
 import { ReplicaError } from "./replica-api.ts";
+import type { Credentials } from "./request-context.ts";
 
 export function isOfAccess({ reason }: ReplicaError): boolean {
   return reason === "permission-denied" || reason === "unauthenticated";
@@ -43,9 +44,18 @@ export function tokenRefused(why: string): ReplicaError {
   });
 }
 
-export function loginMissing(): ReplicaError {
-  const message =
-    "access control is on: call with a user and password (--user NAME:PASSWORD), a token, or a client certificate if the replica has --client-tls-ca-file (for metrics: --metrics-tls-ca-file)";
+const certificateAdvice = {
+  "not-asked":
+    "a client certificate if the replica has --client-tls-ca-file (for metrics: --metrics-tls-ca-file)",
+  "not-sent":
+    "a client certificate; the replica asked for a certificate, and got none: if you gave one, check its private key and its authority",
+  "no-name":
+    "another client certificate; this one names no user: its subject must have exactly one common name (CN)",
+} as const;
+
+export function loginMissing(certificateProblem: Credentials["certificateProblem"]): ReplicaError {
+  const certificate = certificateAdvice[certificateProblem ?? "not-asked"];
+  const message = `access control is on: call with a user and password (--user NAME:PASSWORD), a token, or ${certificate}`;
   return new ReplicaError("unauthenticated", message, {
     outcome: "not-applied",
     detail: { subject: "user" },

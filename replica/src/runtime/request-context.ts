@@ -11,6 +11,8 @@ export interface Credentials {
   readonly password: { readonly user: string; readonly password: string } | undefined;
   /** The common name of the caller's certificate, which the authority of the port has issued. */
   readonly certificateName: string | undefined;
+  /** Why there is no `certificateName`, if the port has asked for a certificate. */
+  readonly certificateProblem?: "not-sent" | "no-name" | undefined;
   /** Whether the caller's connection has TLS. */
   readonly isEncrypted: boolean;
   /** The IP address of the caller's connection, for the audit log. */
