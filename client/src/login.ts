@@ -227,7 +227,8 @@ class IdentifiedConnection implements ReplicaConnection {
     try {
       if (login !== undefined) return await channel.call(path, body, withLogin(options, login));
     } catch (thrown) {
-      if (!isLoginProblem(thrown) || !this.#logins.refused(login)) throw withTokenSize(thrown, login);
+      const needsLogin = isLoginProblem(thrown) || (login?.authorization === undefined && isDenial(thrown));
+      if (!needsLogin || !this.#logins.refused(login)) throw withTokenSize(thrown, login);
     }
     const renewed = await this.#logIn(channel, remainderOf(options, beganMs).timeoutMs);
     return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed)).catch((thrown) => {
@@ -253,9 +254,11 @@ class IdentifiedConnection implements ReplicaConnection {
       return { call: (path, body, given) => channel.call(path, body, { ...given, canFailOver }) };
     });
     this.#streamLogin = login;
-    return this.#connection.stream(path, body, withLogin(options, login)).catch((thrown) => {
+    const answer = await this.#connection.stream(path, body, withLogin(options, login)).catch((thrown) => {
       throw withTokenSize(thrown, login);
     });
+    if (login.authorization !== undefined) return answer;
+    return { ...answer, requireLogin: () => void this.#logins.refused(login) };
   }
 
   streamRefused(): boolean {
@@ -305,4 +308,9 @@ function isLoginProblem(thrown: unknown): boolean {
     thrown.reason === "unauthenticated" &&
     thrown.facts.subject !== "password"
   );
+}
+
+/** After access control was switched on, a replica judges a request without a login by the client's certificate. */
+function isDenial(thrown: unknown): boolean {
+  return thrown instanceof AttemptError && thrown.reason === "permission-denied";
 }

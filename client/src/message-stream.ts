@@ -41,7 +41,7 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
   let mayRepeat = true;
   for (;;) {
     const options = { requestId: nextRequestId(), signal, canFailOver, onBacklog: onProgress };
-    const chunks = await open(endpoint, path, body, options);
+    const { chunks, requireLogin } = await open(endpoint, path, body, options);
     let end: Uint8Array | undefined;
     for await (const { flag, message } of frames(chunks, endpoint.url, onProgress)) {
       if ((flag & flags.end) !== 0) {
@@ -54,7 +54,7 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
     if (end === undefined) throw broken(endpoint.url, "ended a stream without a final frame");
     const error = errorAtEnd(end);
     if (error === undefined) return;
-    const renewable = withoutLogin(error, endpoint);
+    const renewable = withoutLogin(error, endpoint, requireLogin);
     if (renewable === undefined || !mayRepeat) throw renewable ?? error;
     // The new login must come from this replica. After a restore, the next endpoint may be a member of the old cluster,
     // whose tokens this replica would refuse again and again.
@@ -67,20 +67,29 @@ async function open(
   path: string,
   body: Uint8Array,
   options: StreamOptions,
-): Promise<StreamedAnswer["chunks"]> {
+): Promise<StreamedAnswer> {
   // A socket that is connecting, or that waits for a login, does not keep the process running.
   const waiting = setInterval(() => {}, 60_000);
   const answer = await connection.stream(path, body, options).finally(() => clearInterval(waiting));
   if (answer.status !== 200 || !answer.contentType.startsWith("application/connect+proto")) {
     throw await refusal(answer, url);
   }
-  return answer.chunks;
+  return answer;
 }
 
-/** The stream may be opened again at once if its login has ended and the client can log in again. */
-function withoutLogin(error: AttemptError, { connection }: Endpoint): AttemptError | undefined {
-  const isRenewable = error.reason === "unauthenticated" && error.facts.subject !== "password";
-  if (!isRenewable || connection.streamRefused?.() !== true) return undefined;
+/** The stream may be opened again at once if its login has ended or was missing, and the client can log in again. */
+function withoutLogin(
+  error: AttemptError,
+  { connection }: Endpoint,
+  requireLogin: StreamedAnswer["requireLogin"],
+): AttemptError | undefined {
+  if (error.reason === "permission-denied" && requireLogin !== undefined) {
+    // Access control was switched on, and the replica has judged the stream by the client's certificate.
+    requireLogin();
+  } else {
+    const isRenewable = error.reason === "unauthenticated" && error.facts.subject !== "password";
+    if (!isRenewable || connection.streamRefused?.() !== true) return undefined;
+  }
   return new AttemptError("not-ready", error.message, { applied: "no", facts: error.facts });
 }
 

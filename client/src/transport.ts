@@ -44,6 +44,8 @@ export interface StreamedAnswer {
   readonly contentType: string;
   /** The server sends more data only as the chunks are consumed. Throws an AttemptError. */
   readonly chunks: AsyncIterable<Uint8Array>;
+  /** Present if the client has a password, but did not log in because access control was off. Makes the next request log in. */
+  readonly requireLogin?: () => void;
 }
 
 /** A request that is sent while the client closes. Its response is ignored. */

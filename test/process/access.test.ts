@@ -93,16 +93,29 @@ it("users, rights and logins hold on every member, also after all have restarted
 
 it("a client certificate identifies a user, on each way that calls take", async () => {
   const { cluster, authority } = await clusterWithClientCertificates();
-  await secure(cluster);
   const plain = cluster.replica(0).clientUrl;
   const url = plain.replace("http:", "https:");
   const [alice, nobody] = await Promise.all([authority.issue("alice"), authority.issue("nobody")]);
   const ca = readFileSync(authority.caFile);
-  const clientOf = ({ cert, key }: { readonly cert: string; readonly key: string }) => {
-    const client = new Client({ endpoints: [url], discover: false, tls: { ca, cert, key } });
+  const clientOf = ({ cert, key }: { readonly cert: string; readonly key: string }, more = {}) => {
+    const client = new Client({ endpoints: [url], discover: false, tls: { ca, cert, key }, ...more });
     onTestFinished(() => client.close());
     return client;
   };
+  // These clients find access control off. When it is on, they must log in instead of being refused for their certificate.
+  const withPassword = () =>
+    clientOf(nobody, { auth: { user: "alice", password: "secret" }, timeoutMs: 60_000 });
+  const [writer, watcher] = [withPassword(), withPassword()];
+  const { revision } = await writer.put("app/a", "0");
+  const watches = [1, 2].map(() => watcher.watch({ key: "app/a" }, { startRevision: revision + 1n }));
+  await Promise.all(watches.map((watch) => watch.started()));
+  const changes = Promise.all(watches.map((watch) => reasonOf(watch[Symbol.asyncIterator]().next())));
+  await secure(cluster);
+  expect(await reasonOf(writer.put("app/a", "1"))).toBe("served");
+  expect(await changes).toEqual(["served", "served"]);
+  expect(await reasonOf(writer.put("other", "1"))).toBe("permission-denied");
+  expect(await reasonOf(watcher.watch({ key: "other" }).started())).toBe("permission-denied");
+
   const client = clientOf(alice);
   await eventually("alice is served", async () => (await reasonOf(client.put("app/a", "1"))) === "served");
   expect(await reasonOf(client.put("other", "1"))).toBe("permission-denied");
