@@ -135,14 +135,15 @@ test("take does not claim a second job if the answer to its claim is too large",
   await expect(new Queue(storeWithLimit(tooLarge), "q").take(() => {})).rejects.toBe(tooLarge);
 });
 
-test("a worker that waits is woken by the end of a claim only if the job is not done", async () => {
+test("a worker waits from the revision after its read, and is not woken by the end of a done job's claim", async () => {
   const keys = ["job/1", "claim/1", "claim/2", "claim/3"];
   const store = {
     prefix: () => store,
     calls: {},
     lease: async () => ({ ttlMs: 10_000, signal: new AbortController().signal, revoke: async () => {} }),
     range: async () => ({ keyValues: [], revision: 1n }),
-    async *watch() {
+    async *watch(_: unknown, options: unknown) {
+      expect(options).toMatchObject({ startRevision: 2n });
       store.range = () => Promise.reject(new Error("woken"));
       while (keys.length > 0) yield { type: "delete", key: Buffer.from(keys.shift()!) };
     },

@@ -17,7 +17,7 @@ import { encodeCommandBatch } from "../apply/command.ts";
 import { decodeConfiguration } from "../raft/confchange/codec.ts";
 import type { Entry } from "../raft/types.ts";
 import { anyPut, openLoneMember, soon } from "../runtime/lone-member-harness.ts";
-import { put, WrittenDisk } from "../salvage/salvage-harness.ts";
+import { entryOf, put, WrittenDisk } from "../salvage/salvage-harness.ts";
 import { openDataDirectory } from "../storage/open-data-directory.ts";
 import { openTest } from "../storage/testing/fixtures.ts";
 import { Survivor } from "./survivor.ts";
@@ -125,6 +125,18 @@ test("a recovery keeps entries at the end of the log that the member did not kno
   expect(survivor.report()).toMatchObject({ lastIndex: Number(index), keys: 1 });
   // Another disk of the same history may have another entry there.
   expect(survivor.report().history.landmarks.map((one) => one.index)).not.toContain(Number(index));
+});
+
+test("an applied entry counts as committed, although the log has not recorded its commit", async () => {
+  const disk = await WrittenDisk.create(folderForTest());
+  const entry = entryOf(2n, 1n, [put("a", "apple")]);
+  await disk.directory.log.append({ hardState: undefined, entries: [entry] });
+  disk.applier.apply([entry]);
+  await disk.flush();
+  await disk.directory.close();
+  const survivor = await Survivor.open(disk.directory.path, failed);
+  onTestFinished(() => survivor.close());
+  expect(survivor.report().history.commitIndex).toBe(2);
 });
 
 test("the report shows that a leader lacked committed entries of the member", async () => {

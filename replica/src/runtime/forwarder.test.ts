@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { decodeCommandBatch } from "../apply/command.ts";
 import type { WriteOperation } from "../apply/operation.ts";
 import { ForwardError } from "../transport/types.ts";
@@ -41,6 +41,7 @@ function follower() {
       };
       asked.push({ leader, operations, answer, fail });
     });
+  const awaitRevision = vi.fn(async () => true);
   const forwarder = new Forwarder({
     queue,
     transport: { forward },
@@ -48,7 +49,7 @@ function follower() {
     limits,
     wakeLoop: () => clock.soon(turn),
     isLeaderSilent: () => silent.leader,
-    awaitRevision: async () => true,
+    awaitRevision,
   });
   const turn = (): void => {
     forwarder.expire(clock.nowMs());
@@ -60,7 +61,7 @@ function follower() {
     const outcomes = queue.add([operation], { deadlineMs: 60_000, forward: true, requests });
     return outcomes.catch((error: unknown) => error);
   };
-  return { clock, queue, asked, silent, forwarder, turn, write };
+  return { clock, queue, asked, silent, forwarder, turn, write, awaitRevision };
 }
 
 test("range deletes of several callers do not use up each other's share of an entry", () => {
@@ -104,14 +105,48 @@ test("a write that is too late to be sent does not report a missing leader, or d
   expect(await late).toMatchObject({ reason: "deadline-exceeded", outcome: "not-applied" });
 });
 
-test("a member that leads again still answers earlier writes", async () => {
+test.each([
+  ["no member", 0n],
+  ["another member", 3n],
+])("a member that leads again after %s still answers earlier writes", async (_, between) => {
   const { asked, forwarder, turn, write } = follower();
   const written = write();
   turn();
-  for (const leader of [0n, 2n]) forwarder.leaderIs(leader, 0);
+  for (const leader of [between, 2n]) forwarder.leaderIs(leader, 0);
   forwarder.expire(limits.formerLeaderAnswerMs);
   await asked[0]!.answer([{ type: "put", revision: 3n, previous: undefined }]);
   expect(await written).toMatchObject([{ revision: 3n }]);
+});
+
+const putAt = (revision: bigint): WriteOutcome => ({ type: "put", revision, previous: undefined });
+
+test("each caller gets the results of its own operations in a shared message", async () => {
+  const { queue, asked, turn, write } = follower();
+  const written = [queue.add([anyPut(), anyPut()], { deadlineMs: 60_000, forward: true }), write()];
+  turn();
+  await asked[0]!.answer([2n, 3n, 4n].map(putAt));
+  expect(await Promise.all(written)).toEqual([[putAt(2n), putAt(3n)], [putAt(4n)]]);
+});
+
+test.each<[string, (asked: Asked) => Promise<void>]>([
+  ["the connection breaks after it was sent", ({ fail }) => fail()],
+  ["the leader returns too few results", ({ answer }) => answer([])],
+  ["the leader returns too many results", ({ answer }) => answer([2n, 3n].map(putAt))],
+])("the outcome of a write is unknown if %s (D9)", async (_, end) => {
+  const { asked, turn, write } = follower();
+  const written = write();
+  turn();
+  await end(asked[0]!);
+  expect(await written).toMatchObject({ outcome: "unknown" });
+});
+
+test("a compaction is answered when this member has applied it, although it takes no revision", async () => {
+  const { asked, turn, write, awaitRevision } = follower();
+  const written = write({ type: "compact", revision: 5n });
+  turn();
+  await asked[0]!.answer([{ type: "compact", revision: 5n }]);
+  await written;
+  expect(awaitRevision).toHaveBeenCalledExactlyOnceWith(5n, 60_000, 5n);
 });
 
 const repeatable = { ...anyPut(), request: { session: 1n, sequence: 1, floor: 1 } };

@@ -165,6 +165,11 @@ test("a lone voter reports no copy if its --join leads to itself", async () => {
   expect(await reportedBy(["voter"], itself)).toEqual([undefined]);
 });
 
+test("a lone voter reports a replica that runs on a copy of its data directory (B3)", async () => {
+  const copy = { clusterId: 1n, memberId: identity.memberId, peerUrl: "http://a.example:4101" };
+  expect(await reportedBy(["voter"], copy)).toMatchObject([{ peerUrl: copy.peerUrl, isCopy: true }]);
+});
+
 const notConnected = Object.assign(new Error("connect ECONNREFUSED"), { syscall: "connect" });
 
 test.each([

@@ -32,6 +32,7 @@ let finishCopy: (index: bigint) => void;
 let failCopy: (error: StorageError) => void;
 let acknowledged: bigint;
 let durableApplied: bigint;
+let firstIndex: bigint;
 let isActive: boolean;
 let copies: number;
 let current: SnapshotDescription | undefined;
@@ -44,6 +45,7 @@ beforeEach(() => {
   copies = 0;
   isActive = false;
   durableApplied = 100n;
+  firstIndex = 90n;
   acknowledged = 0n;
   current = undefined;
   let offered: SnapshotMetadata | undefined;
@@ -64,7 +66,7 @@ beforeEach(() => {
   };
   const log: Partial<DurableLog> = {
     snapshot: () => offered,
-    firstIndex: () => 90n,
+    firstIndex: () => firstIndex,
     bytesAfter: (index) => Number(durableApplied - index),
     offerSnapshot: (snapshot) => {
       offered = snapshot;
@@ -208,7 +210,51 @@ test.each(["stalls", "breaks off"])("the log is kept for the next offer when a t
   expect(sender.pinnedIndexes(0), "for a limited time").toEqual([]);
 });
 
-test("a member that lost its store is only offered a copy with the required index (B7)", () => {
+test("heartbeats of a follower whose transfer has failed don't keep the log", async () => {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  sender.fetched(2n, false);
+  isActive = true;
+  nowMs = limits.snapshotStalledMs;
+  sender.tick();
+  expect(sender.pinnedIndexes(0)).toEqual([]);
+});
+
+test("a copy is not offered in place of another snapshot", async () => {
+  await made();
+  sender.offer(offerTo(2n, 104n));
+  expect(sender.underWay).toBe(0);
+});
+
+test("a copy is replaced when the log no longer continues it (A15)", async () => {
+  await made();
+  firstIndex = 106n;
+  expect([sender.logForCore().snapshot(), copies]).toEqual([at(105n), 1]);
+  firstIndex = 107n;
+  expect([sender.logForCore().snapshot(), copies]).toEqual([undefined, 2]);
+});
+
+test("a copy is kept while a follower fetches it, although the log no longer continues it", async () => {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  firstIndex = 107n;
+  sender.tick();
+  expect(current).toBeDefined();
+  sender.fetched(2n, true);
+  sender.tick();
+  expect(current).toBeUndefined();
+});
+
+test("a member that lost its store gets a new copy if the existing one is too old for its log (B7)", async () => {
+  await made();
+  durableApplied = 110n;
+  sender.request({ from: 2n, to: 1n, minIndex: 106n });
+  expect([sender.underWay, copies]).toEqual([0, 2]);
+  sender.request({ from: 2n, to: 1n, minIndex: 105n });
+  expect(sender.underWay).toBe(1);
+});
+
+test("no copy is made for a member that lost its store until this store has the required index (B7)", () => {
   const request = { from: 2n, to: 1n, minIndex: 0n };
   durableApplied = 0n;
   sender.request(request);

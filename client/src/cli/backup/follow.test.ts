@@ -1,4 +1,5 @@
 import { create } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
 import { ChangePacker, encodeContent } from "@rstore/proto/backup/changes";
 import { encodeLeases, encodeTimes, sectionKinds } from "@rstore/proto/backup/sections";
 import { type ReadBackupRequest, ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
@@ -17,6 +18,7 @@ const eventually = (check: () => void): Promise<void> => vi.waitFor(check, { tim
 
 /** A store whose keys, users and leases change when a test says so. */
 class Source {
+  clusterId = 0xc1n;
   revision = 10;
   users = "alice";
   leases = [{ id: 1n, ttlMs: 600_000 }];
@@ -35,24 +37,30 @@ class Source {
   keepAlives = 0;
   /** Whether answers end without their last part. */
   isCutOff = false;
+  /** If set, the next answer has these users, and breaks off before its end. */
+  usersOfBrokenAnswer: string | undefined;
 
   async *readBackup({ afterRevision }: ReadBackupRequest) {
     const message = (part: Parameters<typeof create<typeof ReadBackupResponseSchema>>[1]) =>
       create(ReadBackupResponseSchema, part);
-    const { revision, leaderId, isCutOff } = this;
-    const begin = { header: { clusterId: 0xc1n, leaderId }, afterRevision, revision: BigInt(revision) };
+    const { clusterId, revision, leaderId, isCutOff } = this;
+    const begin = { header: { clusterId, leaderId }, afterRevision, revision: BigInt(revision) };
     yield message({
       part: { case: "begin", value: { ...begin, timeMs: BigInt(Date.now() + this.aheadMs) } },
     });
     const times = { kind: sectionKinds.times, data: encodeTimes([{ revision: 1, timeMs: this.beganMs }]) };
     yield message({ part: { case: "section", value: times } });
-    const users = { kind: sectionKinds.access, data: Buffer.from(this.users) };
+    const users = { kind: sectionKinds.access, data: Buffer.from(this.usersOfBrokenAnswer ?? this.users) };
     yield message({ part: { case: "section", value: users } });
     // The remaining time differs in each answer, as in a real store.
     const remainingMs = ++this.reads;
     const leases = afterRevision === 0n ? [...this.leases, ...this.leasesInCopies] : this.leases;
     const data = encodeLeases(leases.map((lease) => ({ ...lease, remainingMs })));
     yield message({ part: { case: "section", value: { kind: sectionKinds.leases, data } } });
+    if (this.usersOfBrokenAnswer !== undefined) {
+      this.usersOfBrokenAnswer = undefined;
+      throw new ConnectError("the replica stops", Code.Unavailable);
+    }
     if (afterRevision === 0n) {
       this.copiesBegun++;
       await this.copies;
@@ -271,6 +279,20 @@ it("increments continue while a full copy is written", async () => {
   await eventually(() => expect(target.names.slice(4)).toEqual(["11-12"]));
 });
 
+it("increments continue from the full copy of a new cluster, although its revision is lower", async () => {
+  const source = new Source();
+  const { target } = await follow(source, 3_600_000);
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  Object.assign(source, { clusterId: 0xc2n, revision: 3 });
+  target.lostRevision = 10;
+  await eventually(() => expect(target.names.slice(2)).toEqual(["0-3", "3-3"]));
+});
+
+it("a full copy with a time in the future does not delay the next one", async () => {
+  const { target } = await follow(new Source(), 1, Date.now() + 3_600_000);
+  await eventually(() => expect(target.names).toContain("0-10"));
+});
+
 it("an increment is written when only users have changed, and nothing without changes", async () => {
   const source = new Source();
   const { target } = await follow(source, 3_600_000);
@@ -279,6 +301,16 @@ it("an increment is written when only users have changed, and nothing without ch
   await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10"]));
   source.revision = 11;
   await eventually(() => expect(target.names).toEqual(["0-10", "10-10", "10-10", "10-11"]));
+});
+
+it("an answer that broke off and was repeated does not count as a change", async () => {
+  const source = new Source();
+  const { target } = await follow(source, 3_600_000);
+  await eventually(() => expect(target.names).toEqual(["0-10", "10-10"]));
+  const { reads } = source;
+  source.usersOfBrokenAnswer = "bob";
+  await eventually(() => expect(source.reads).toBeGreaterThan(reads + 5));
+  expect(target.names).toEqual(["0-10", "10-10"]);
 });
 
 it.each([
