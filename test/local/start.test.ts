@@ -158,9 +158,10 @@ describe("rstore local up", { timeout: 180_000 }, () => {
     expect(refused.output()).toContain(`${folder().data}/store ${message}`);
   });
 
-  it("`down` stops the cluster from another process; `wipe` deletes everything, but not while the cluster runs", async () => {
+  it("`down` stops the cluster from another process, also after Ctrl-Z; `wipe` deletes everything, but not while the cluster runs", async () => {
     const run = folder().up("--replicas", "1");
     await run.saw("rstore is ready");
+    run.child.kill("SIGSTOP");
     expect((await folder().rstore("local", "wipe", "--yes")).stderr).toMatch(/is still running/);
     expect((await folder().rstore("local", "down")).stdout).toBe("ended\n");
     expect(await run.exited).toBe(0);

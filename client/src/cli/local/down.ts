@@ -18,6 +18,9 @@ export async function down(data: string, io: CliIo, timeoutMs = 40_000): Promise
       `the cluster in ${folder} is starting or stopping, or its run.json is lost: try again, or stop its process with Ctrl-C or kill`,
     );
   }
+  // A process that Ctrl-Z has suspended handles SIGTERM only when it continues.
+  // SIGCONT comes first, because after SIGTERM the process may be gone.
+  process.kill(pid, "SIGCONT");
   process.kill(pid, "SIGTERM");
   const deadlineMs = performance.now() + timeoutMs;
   while (!isUnlocked(folder)) {
