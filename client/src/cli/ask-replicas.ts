@@ -249,10 +249,16 @@ async function foreignEndpoints(
       }
       continue;
     }
-    const wasRemoved = status.role === "removed" && status.header.clusterId === clusterId;
-    if (!wasRemoved && status.header.clusterId !== 0n) continue;
+    const isBlank = status.header.clusterId === 0n;
+    if (!isBlank && status.header.clusterId !== clusterId) continue;
+    if (!isBlank && status.role !== "removed") {
+      context.progress(
+        `note: ${others[at]} still acts as member ${idText(status.header.memberId)}, but is not among the members below. If it was removed while it was cut off, stop or reset it: it answers serializable reads with old data`,
+      );
+      continue;
+    }
     context.progress(
-      `note: ${others[at]} ${wasRemoved ? "was removed" : "is blank"}, so it is not among the members below. If it should be a member, read its log`,
+      `note: ${others[at]} ${isBlank ? "is blank" : "was removed"}, so it is not among the members below. If it should be a member, read its log`,
     );
   }
   const isForeign = ({ header, name, role }: ReplicaStatus): boolean => {

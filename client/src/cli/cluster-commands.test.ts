@@ -74,6 +74,7 @@ test.each([
   ["status", "is blank", 0n, Role.UNINITIALIZED],
   ["health --members", "is blank", 0n, Role.UNINITIALIZED],
   ["hash", "was removed", 0xc1n, Role.REMOVED],
+  ["status", "still acts as member 0000000000000002", 0xc1n, Role.PRE_CANDIDATE],
 ])("%s names a given endpoint that it leaves out because it %s", async (command, why, clusterId, role) => {
   const member = await replicaOf(0xc1n);
   const outside = await replicaOf(clusterId, member.url);
