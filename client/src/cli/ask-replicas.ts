@@ -202,7 +202,8 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
           "members may be missing, because a member that is being added or removed listed them: run this again, or ask another member",
       };
     }
-    warnOfSharedUrls(context, list);
+    warnOfSharedClientUrls(context, list);
+    warnOfSharedPeerUrls(context, list);
     // A member and the one that replaces it on the same host share a URL until the change ends.
     return { endpoints: [...new Set(urls), ...(await foreignEndpoints(context, list, urls))] };
   } catch (error) {
@@ -215,7 +216,7 @@ export async function allEndpoints(context: CommandContext, given: boolean): Pro
 }
 
 /** Members may all advertise a load balancer, or have copies of one file of settings. */
-function warnOfSharedUrls(context: CommandContext, { members }: MemberList): void {
+function warnOfSharedClientUrls(context: CommandContext, { members }: MemberList): void {
   const urls = members.map(({ clientUrl }) => context.memberUrl(clientUrl));
   for (const url of new Set(urls)) {
     const sharing = members.filter((_, at) => urls[at] === url);
@@ -224,6 +225,22 @@ function warnOfSharedUrls(context: CommandContext, { members }: MemberList): voi
     const names = sharing.map(({ name, id }) => name || idText(id)).join(", ");
     context.progress(
       `warning: members ${names} have the same client URL, ${url}, so only one of them is asked. Give each its own --client-advertise: see docs/guide/standalone.md#a-new-address-for-clients`,
+    );
+  }
+}
+
+/**
+ * A leader records its `--peer-advertise`, even if that is the address of another member. The cluster goes on, but calls
+ * for the leader's peer port reach the other member. Only voters count: a member and its replacement never both are.
+ */
+export function warnOfSharedPeerUrls(context: CommandContext, { members }: MemberList): void {
+  const voters = members.filter(({ kind, peerUrl }) => kind === "voter" && peerUrl !== "");
+  for (const url of new Set(voters.map(({ peerUrl }) => peerUrl))) {
+    const sharing = voters.filter(({ peerUrl }) => peerUrl === url);
+    if (sharing.length === 1) continue;
+    const names = sharing.map(({ id, name }) => `${idText(id)} (${name})`).join(", ");
+    context.progress(
+      `warning: voters ${names} have the same peer URL, ${url}, so only one of them is reached there. Give each its own --peer-advertise, or remove a voter that no longer runs: see docs/guide/standalone.md#new-addresses`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { MemberKind } from "@rstore/proto/rstore/v1/cluster";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
 import { Role } from "@rstore/proto/rstore/v1/maintenance";
 import { problemPhrases } from "@rstore/proto/words/problems";
@@ -278,7 +279,11 @@ test("health --members names a missing connection between members that have othe
 
 describe("if members share a client URL", () => {
   /** Only the first member answers at the URL. */
-  async function sharedUrl(hosts: readonly string[], disconnectedVoters: bigint[] = []): Promise<string> {
+  async function sharedUrl(
+    hosts: readonly string[],
+    disconnectedVoters: bigint[] = [],
+    secondKind = MemberKind.VOTER,
+  ): Promise<string> {
     const fake = await replica();
     const header = { ...fake.header(), memberId: 1n };
     const members = hosts.map((name, at) => ({
@@ -286,6 +291,7 @@ describe("if members share a client URL", () => {
       name,
       peerUrl: `http://${name}:4101`,
       clientUrl: fake.url,
+      kind: at === 0 ? MemberKind.VOTER : secondKind,
     }));
     fake.hooks.cluster = { listMembers: () => ({ header, members }) };
     fake.hooks.maintenance = {
@@ -304,10 +310,24 @@ describe("if members share a client URL", () => {
     });
   });
 
-  test("there is no warning for a member and its replacement on the same host", async () => {
-    const run = await runCli(["--endpoints", await sharedUrl(["a", "a"]), "status"]);
-    expect(run).toMatchObject({ code: 0, stderr: "" });
-  });
+  test.each([MemberKind.LEARNER, MemberKind.OUTGOING])(
+    "there is no warning for a member and its replacement on the same host (kind %i)",
+    async (kind) => {
+      const run = await runCli(["--endpoints", await sharedUrl(["a", "a"], [], kind), "status"]);
+      expect(run).toMatchObject({ code: 0, stderr: "" });
+    },
+  );
+
+  test.each(["status", "hash", "health --members"])(
+    "%s warns of two voters with one peer URL",
+    async (command) => {
+      const run = await runCli(["--endpoints", await sharedUrl(["a", "a"]), ...command.split(" ")]);
+      expect(run).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining("have the same peer URL, http://a:4101"),
+      });
+    },
+  );
 
   test("health --members fails for a voter that is down", async () => {
     const url = await sharedUrl(["a", "b"], [2n]);

@@ -14,6 +14,7 @@ import { type MembershipClient, type PeerCallOptions, withMembershipClient } fro
 import { admissionOf, countVoters, membersNamed, type Newcomer } from "../membership-target.ts";
 import { normalUrl } from "../normal-url.ts";
 import type { Member, MemberList } from "../types.ts";
+import { warnOfSharedPeerUrls } from "./ask-replicas.ts";
 import type { CommandContext } from "./context.ts";
 import { CliError, exitCodeFrom, exitCodes, isPeerPortUnreached } from "./exit-codes.ts";
 import { refuseTooManyMembers, refuseTooManyVoters } from "./member-limits.ts";
@@ -39,7 +40,7 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       throw new CliError(exitCodes.notApplied, message);
     }
     await maybeRecordClientUrl(context, client, newcomer, flags);
-    const list = await client.listMembers();
+    const list = await listBeforeChange(context, client);
     const isVoter = list.members.some(({ id, kind }) => id === newcomer.id && kind === "voter");
     if (isVoter && remove.length === 0) return printList(context, list);
     if (flags.learner === true) {
@@ -57,6 +58,12 @@ export async function addMember(context: CommandContext, flags: AddFlags): Promi
       await changeVoters(context, client, list, { add: [newcomer], remove, votersMax }, flags.wait);
     }
   });
+}
+
+async function listBeforeChange(context: CommandContext, client: Client): Promise<MemberList> {
+  const list = await client.listMembers();
+  warnOfSharedPeerUrls(context, list);
+  return list;
 }
 
 /**
@@ -240,7 +247,7 @@ export async function changeMembers(
   timeoutMs: number,
 ): Promise<void> {
   await context.withClient(async (client) => {
-    const present = await client.listMembers();
+    const present = await listBeforeChange(context, client);
     const ids = texts.map((text) => memberFrom(present, text).id);
     if (change === "remove") await refuseWithoutSuccessor(context, present, { remove: ids, promote: [] });
     else refuseTooManyVoters(present, { remove: [], promote: ids });
@@ -256,7 +263,7 @@ export async function setMembers(
   timeoutMs: number,
 ): Promise<void> {
   await context.withClient(async (client) => {
-    const present = await client.listMembers();
+    const present = await listBeforeChange(context, client);
     const keep = new Set<bigint>();
     const add: Newcomer[] = [];
     for (const text of texts) {
@@ -283,7 +290,7 @@ function refuseSameIds(newcomers: readonly Newcomer[]): void {
 
 export async function moveLeader(context: CommandContext, text: string | undefined): Promise<void> {
   const { leaderId, term, list } = await context.withClient(async (client) => {
-    const list = await client.listMembers();
+    const list = await listBeforeChange(context, client);
     const { header } = list;
     const target = text === undefined ? 0n : memberFrom(list, text).id;
     // 0n means "any voter" as a target, and "none" as the leader.

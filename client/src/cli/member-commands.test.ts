@@ -919,3 +919,17 @@ test("member invite says that a leader of version 0.1.0 has no invitations", asy
   expect(stderr).toMatch(/version 0\.1\.0.*rstore member add/);
   expect(stderr).not.toContain("client port");
 });
+
+test.each(["move-leader b", "member remove c", "member set a b", "member add --learner --peer-url"])(
+  "%s warns that the peer URL of the leader may lead to another voter",
+  async (command) => {
+    members[2] = voter(3n, "c", leader.url);
+    const { stderr } = await rstore(
+      ...command.split(" "),
+      ...(command.endsWith("url") ? [newcomer.url] : []),
+    );
+    expect(stderr).toContain(
+      `voters 0000000000000001 (a), 0000000000000003 (c) have the same peer URL, ${leader.url}`,
+    );
+  },
+);
