@@ -106,6 +106,24 @@ test("a new offer does not replace the file of a snapshot that waits for its ins
   await expect.poll(() => received).toEqual([10n, 20n]);
 });
 
+test("the file of one snapshot is never installed as another (A16)", async () => {
+  const { receiver, received } = createReceiver(oneChunk);
+  receiver.offered(offerAt(10n));
+  await expect.poll(() => received).toEqual([10n]);
+  expect(() => receiver.take(offerAt(20n).snapshot)).toThrow("at 20 that was not fetched");
+});
+
+test("the offer of a newer leader replaces a snapshot whose file is being verified", async () => {
+  const { sink, receiver, received } = createReceiver(oneChunk);
+  const finish = sink.finish.bind(sink);
+  sink.finish = () => {
+    receiver.offered(offerAt(20n, 4n));
+    return finish();
+  };
+  receiver.offered(offerAt(10n));
+  await expect.poll(() => received).toEqual([20n]);
+});
+
 test("a snapshot that the core did not take makes room for the next one", async () => {
   const { receiver, received } = createReceiver(oneChunk);
   receiver.offered(offerAt(10n));

@@ -36,6 +36,7 @@ let firstIndex: bigint;
 let isActive: boolean;
 let copies: number;
 let current: SnapshotDescription | undefined;
+let results: boolean[];
 let metrics: RuntimeMetrics;
 let sender: SnapshotSender;
 
@@ -43,6 +44,7 @@ beforeEach(() => {
   metrics = createInstruments(runtimeCounted);
   nowMs = 0;
   copies = 0;
+  results = [];
   isActive = false;
   durableApplied = 100n;
   firstIndex = 90n;
@@ -84,7 +86,7 @@ beforeEach(() => {
     durableApplied: () => durableApplied,
     acknowledged: () => acknowledged,
     isActive: () => isActive,
-    sent: () => {},
+    sent: (_, ok) => void results.push(ok),
     failed: (error) => {
       throw error;
     },
@@ -223,7 +225,14 @@ test("heartbeats of a follower whose transfer has failed don't keep the log", as
 test("a copy is not offered in place of another snapshot", async () => {
   await made();
   sender.offer(offerTo(2n, 104n));
-  expect(sender.underWay).toBe(0);
+  expect([sender.underWay, results]).toEqual([0, [false]]);
+});
+
+test.each([true, false])("the core learns whether a transfer has succeeded (%s)", async (ok) => {
+  await made();
+  sender.offer(offerTo(2n, 105n));
+  sender.fetched(2n, ok);
+  expect(results).toEqual([ok]);
 });
 
 test("a copy is replaced when the log no longer continues it (A15)", async () => {

@@ -73,6 +73,14 @@ describe("the sorter of a snapshot", () => {
     });
   });
 
+  it("asks for room before it writes a run", async () => {
+    const sort = new RevisionSort({ directory, reserveBytes: 0 }, 1000);
+    onTestFinished(() => sort.close());
+    using requireSpace = vi.spyOn(ScratchFile.prototype, "requireSpace");
+    requireSpace.mockRejectedValue(new Error("no room"));
+    await expect(sort.add([record(5, 2000, 1)])).rejects.toThrow("no room");
+  });
+
   it("refuses to fill the disk", async () => {
     const file = await ScratchFile.create({ directory, reserveBytes: 64 * 1024 * 1024 });
     await file.requireSpace(1);
