@@ -31,6 +31,8 @@ export interface EtcdHarness {
   fill(isFull: boolean): void;
   /** Sets whether the member reports that it has had no leader for three election timeouts. */
   cutOff(isCutOff: boolean): void;
+  /** Sets by how many revisions the member reports to be behind the writes that it has answered. */
+  lag(revisions: bigint): void;
   /** Fails all further calls, as a replica without a member does. */
   refuse(error: Error): void;
   close(): Promise<void>;
@@ -53,7 +55,13 @@ export async function startEtcdHarness(
   });
   await until(() => lone.member.clusterVersion.applied === 3, "cluster version 3");
   let isCutOff = false;
-  const api = Object.assign(replicaOf(lone), { isLongCutOff: () => isCutOff });
+  let lagRevisions = 0n;
+  const replica = replicaOf(lone);
+  const answerState = replica.answerState.bind(replica);
+  const api = Object.assign(replica, {
+    isLongCutOff: () => isCutOff,
+    answerState: () => ({ ...answerState(), revision: answerState().revision - lagRevisions }),
+  });
   const limits = { ...testLimits, ...options.limits };
   const metrics = new Metrics({ processMetrics: false });
   let isFull = false;
@@ -85,6 +93,9 @@ export async function startEtcdHarness(
     },
     cutOff(cut) {
       isCutOff = cut;
+    },
+    lag(revisions) {
+      lagRevisions = revisions;
     },
     refuse(error) {
       lone.lifecycle.expectMember = () => {

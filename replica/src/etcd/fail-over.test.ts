@@ -14,9 +14,13 @@ afterAll(() => etcd.close());
 const patroni = "Patroni/3.0.2 Python/3.11.2 Linux";
 const paths = ["kv/range", "kv/put", "lease/grant", "lease/keepalive"];
 
-async function post(path: string, reason: ReplicaError["reason"], userAgent: string) {
+function post(path: string, reason: ReplicaError["reason"], userAgent: string) {
   etcd.refuse(new ReplicaError(reason, "refused", { outcome: "not-applied" }));
-  const sent = request(`${etcd.baseUrl}/v3/${path}`, {
+  return send(etcd, path, userAgent);
+}
+
+async function send({ baseUrl }: EtcdHarness, path: string, userAgent: string) {
+  const sent = request(`${baseUrl}/v3/${path}`, {
     method: "POST",
     headers: { "user-agent": userAgent },
   });
@@ -47,4 +51,28 @@ it("a replica that is not ready sends only Patroni away", async () => {
 
 it("Patroni keeps its connection after other errors", async () => {
   expect(await post("kv/put", "no-space", patroni)).toEqual({ connection: "keep-alive", isComplete: true });
+});
+
+describe("a member that answers a write before it has applied it", () => {
+  const served = { connection: "keep-alive", isComplete: true };
+  let member: EtcdHarness;
+  beforeAll(async () => {
+    member = await startEtcdHarness();
+  });
+  afterAll(() => member.close());
+
+  it("sends Patroni away after a put, because its watch is late there", async () => {
+    member.lag(0n);
+    expect(await send(member, "kv/put", patroni)).toEqual(served);
+    member.lag(1n);
+    expect(await send(member, "kv/put", patroni)).toEqual({ connection: "close", isComplete: false });
+  });
+
+  it("serves other callers, and the calls by which a primary without another member keeps its lock", async () => {
+    member.lag(1n);
+    expect(await send(member, "kv/put", "curl/8")).toEqual(served);
+    for (const path of ["lease/grant", "lease/keepalive", "kv/range"]) {
+      expect(await send(member, path, patroni)).toEqual(served);
+    }
+  });
 });

@@ -3,7 +3,7 @@ import { type DescMessage, fromJson, type JsonValue, type MessageShape, toJson }
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
-import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@rstore/proto/etcd/rpc";
+import { Auth, Cluster, KV, Lease, Maintenance, type PutResponse, Watch } from "@rstore/proto/etcd/rpc";
 import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import { memoryUsage } from "../metrics/memory-usage.ts";
@@ -20,7 +20,7 @@ import { checkBase64 } from "./check-base64.ts";
 import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
 import type { EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
-import { gatewayFailOver } from "./fail-over.ts";
+import { failLaggingPut, gatewayFailOver } from "./fail-over.ts";
 import { createProbes } from "./probes.ts";
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from "./version.ts";
 
@@ -180,7 +180,9 @@ function* answerers(
         if (needsLeader(plain) && parts.api.answerState().leaderId === 0n) throw etcdError("noLeader");
         const request = await readMessage(method.input, plain, parts);
         if (encoded !== undefined) return jsonParts(await encoded.json(request, plain.options));
-        return jsonText(showMessage(method.output, await run(request, plain.options)));
+        const response = await run(request, plain.options);
+        if (method === KV.method.put) failLaggingPut(parts.api, plain.request, response as PutResponse);
+        return jsonText(showMessage(method.output, response));
       },
       refuse: (thrown: unknown, to: ReportTo) => refuse(thrown, method.name, to),
     };
