@@ -316,6 +316,22 @@ describe("backups in S3", () => {
     },
   );
 
+  it.each(["stores//prod", "./stores/prod", "old/../stores/prod"])(
+    "are found if the server has shortened the prefix %s",
+    async (prefix) => {
+      const say = vi.fn();
+      const given = openS3Target(`s3://bucket/${prefix}`, env, { say });
+      expect(await given.list()).toEqual([]);
+      expect(say).not.toHaveBeenCalled();
+      await write(Buffer.from("small"));
+      // At AWS the two prefixes differ, and the other one may be that of another store.
+      expect(await given.list()).toEqual([]);
+      expect(say).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("but s3://bucket/stores/prod has"));
+      server.intercept = ({ url }) => (url!.includes("prefix=stores%2Fprod") ? [403, ""] : undefined);
+      expect(await given.list()).toEqual([]);
+    },
+  );
+
   it("name the error of a part while the writer waits for the upload", async () => {
     server.intercept = ({ method }) => (method === "PUT" ? [400, errorXml("QuotaExceeded")] : undefined);
     await expect(write(Buffer.alloc(110_000_000))).rejects.toThrow(/^can't write .*QuotaExceeded/);

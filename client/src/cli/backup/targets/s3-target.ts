@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -80,7 +81,21 @@ class S3Target implements BackupTarget {
       if (entry !== undefined) entries.push(entry);
       else if (isRenamed(name)) leaveOut?.(name);
     }
+    if (entries.length === 0) await this.#nameShortenedPlace();
     return entries;
+  }
+
+  /** A server or a proxy may remove `//`, `.` and `..` from the path of an upload, but not from the prefix of a listing. */
+  async #nameShortenedPlace(): Promise<void> {
+    const { bucket, folder } = this.#place;
+    const shortened = posix.normalize(`/${folder}`).slice(1);
+    if (shortened === folder) return;
+    const sizes = await this.#sizes("", shortened).catch(() => []);
+    if (![...sizes].some(([name, bytes]) => entryFromName(name, bytes) !== undefined)) return;
+    const other = `s3://${bucket}/${shortened.slice(0, -1)}`;
+    this.#say?.(
+      `${this.name} has no backups, but ${other} has some. Some servers remove "//", "." and ".." from a prefix: if these are your backups, give that place`,
+    );
   }
 
   /** Checks a doubtful answer. Unlike the answer to a HEAD request, a listing has a body that shows its origin. */
@@ -89,8 +104,8 @@ class S3Target implements BackupTarget {
   }
 
   /** The size of each object in the folder whose name has this prefix. */
-  async #sizes(prefix: string): Promise<ReadonlyMap<string, number>> {
-    const { bucket: Bucket, folder } = this.#place;
+  async #sizes(prefix: string, folder = this.#place.folder): Promise<ReadonlyMap<string, number>> {
+    const { bucket: Bucket } = this.#place;
     const sizes = new Map<string, number>();
     for (let token: string | undefined; ;) {
       const command = new ListObjectsV2Command({
