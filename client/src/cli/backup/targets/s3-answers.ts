@@ -19,6 +19,9 @@ export function checkAnswers(client: S3Client): void {
   const handler = client.config.requestHandler;
   const handle = handler.handle.bind(handler);
   handler.handle = async (request, options) => {
+    // Without this header a server may compress its answer (RFC 9110 §12.5.3), and the SDK does not unpack it.
+    // It is added after the signature, because proxies change it.
+    request.headers["accept-encoding"] = "identity";
     let { response } = await handle(request, options);
     const { Expect, ...headers } = request.headers;
     // RFC 9110 §10.1.1. The signature does not cover this header.

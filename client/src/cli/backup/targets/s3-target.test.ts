@@ -332,6 +332,16 @@ describe("backups in S3", () => {
     },
   );
 
+  it("are read from a server that compresses its answers unless the request forbids it", async () => {
+    await write(Buffer.from("small"));
+    server.intercept = ({ headers }) => {
+      if (headers["accept-encoding"] !== "identity") return [200, "compressed"];
+      // A proxy may change this header, and a signature that covers it is then wrong.
+      return headers.authorization!.includes("accept-encoding") ? [403, ""] : undefined;
+    };
+    expect(String(await read())).toBe("small");
+  });
+
   it("name the error of a part while the writer waits for the upload", async () => {
     server.intercept = ({ method }) => (method === "PUT" ? [400, errorXml("QuotaExceeded")] : undefined);
     await expect(write(Buffer.alloc(110_000_000))).rejects.toThrow(/^can't write .*QuotaExceeded/);
