@@ -46,6 +46,8 @@ export function s3Problem(error: unknown): string {
   if (reason === "" || reason === "UnknownError") {
     // Answers to HEAD requests have no text.
     if (status === 403) return "access denied (403): check the keys, and what they may do with the bucket";
+    if (status !== undefined && status >= 300 && status < 400)
+      return `the server redirects the request (${status}): check the region, and whether the server's address needs https://`;
     if (status !== undefined && status >= 500) return `the server failed or is overloaded (${status})`;
     return status === undefined ? name : `${name} (${status})`;
   }

@@ -342,6 +342,11 @@ describe("backups in S3", () => {
     expect(String(await read())).toBe("small");
   });
 
+  it.each([301, 307])("name the status %i of a proxy as a redirect", async (status) => {
+    server.intercept = () => [status, ""];
+    await expect(target.list()).rejects.toThrow(`the server redirects the request (${status}): check`);
+  });
+
   it("name the error of a part while the writer waits for the upload", async () => {
     server.intercept = ({ method }) => (method === "PUT" ? [400, errorXml("QuotaExceeded")] : undefined);
     await expect(write(Buffer.alloc(110_000_000))).rejects.toThrow(/^can't write .*QuotaExceeded/);
