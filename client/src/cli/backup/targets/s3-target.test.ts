@@ -342,6 +342,15 @@ describe("backups in S3", () => {
     expect(String(await read())).toBe("small");
   });
 
+  it("don't count as damaged if a proxy answers a download with a page of its own", async () => {
+    await write(Buffer.from("small"));
+    server.objectHeaders = { "content-type": "text/html; charset=utf-8" };
+    await expect(read()).rejects.toThrow("the answer (200) is not one of S3");
+    // A tool that copies backups may give them any type.
+    server.objectHeaders.etag = 'W/"object"';
+    expect(String(await read())).toBe("small");
+  });
+
   it.each([301, 307])("name the status %i of a proxy as a redirect", async (status) => {
     server.intercept = () => [status, ""];
     await expect(target.list()).rejects.toThrow(`the server redirects the request (${status}): check`);

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { Readable } from "node:stream";
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -193,7 +194,11 @@ class S3Target implements BackupTarget {
       ...(etag !== undefined && { IfMatch: etag }),
     });
     try {
-      return await this.#client.send(command);
+      const answer = await this.#client.send(command);
+      // The page of a proxy, such as that of a virus scanner, would make an intact backup look damaged.
+      if (answer.ETag !== undefined || !answer.ContentType?.startsWith("text/html")) return answer;
+      (answer.Body as Readable).destroy();
+      throw new Error(foreignAnswer(answer.$metadata.httpStatusCode));
     } catch (error) {
       if ((error as Error).name === "InvalidRange") return undefined;
       throw error;
