@@ -99,7 +99,7 @@ export const knownDifferences: readonly KnownDifference[] = [
       "A response is one message in memory. Read in pages, or raise `--inflight-max-bytes` or the memory limit.",
   },
   {
-    call: "Range, Txn: a list that takes more than 60 s to read. A call by JSON or without a deadline waits only 5 s for the memory of other reads",
+    call: "Range, Txn: a list that takes more than 60 s to read. A call by JSON or without a deadline waits only 5 s behind five other waiting lists, or for the memory of other reads",
     etcd: "returns it",
     rstore: "`request timed out`. Go's client tries a Range up to 100 times before it returns this error",
     reason:

@@ -251,7 +251,7 @@ export function warnOfSharedPeerUrls(context: CommandContext, { members }: Membe
  */
 async function foreignEndpoints(
   context: CommandContext,
-  { header: { clusterId }, members }: MemberList,
+  { header: { clusterId }, members, configurationIndex }: MemberList,
   memberUrls: readonly string[],
 ): Promise<string[]> {
   if (context.endpoints.length === 1) return [];
@@ -269,6 +269,8 @@ async function foreignEndpoints(
     const isBlank = status.header.clusterId === 0n;
     if (!isBlank && status.header.clusterId !== clusterId) continue;
     if (!isBlank && status.role !== "removed") {
+      // A new member is missing from the list of a member that lags.
+      if (status.header.leaderId !== 0n || status.configurationIndex >= configurationIndex) continue;
       context.progress(
         `note: ${others[at]} still acts as member ${idText(status.header.memberId)}, but is not among the members below. If it was removed while it was cut off, stop or reset it: it answers serializable reads with old data`,
       );

@@ -13,7 +13,7 @@ async function replicaOf(clusterId: bigint, memberUrl?: string): Promise<FakeRep
   const fake = await replica();
   fake.clusterId = clusterId;
   const members = [{ id: 1n, clientUrl: memberUrl ?? fake.url }];
-  fake.hooks.cluster = { listMembers: () => ({ header: fake.header(), members }) };
+  fake.hooks.cluster = { listMembers: () => ({ header: fake.header(), members, configurationIndex: 5n }) };
   fake.hooks.maintenance = {
     status: () => ({ header: fake.header() }),
     hash: () => ({ header: fake.header(), hash: 7n }),
@@ -83,6 +83,23 @@ test.each([
   const run = await runCli(["--endpoints", `${member.url},${outside.url}`, ...command.split(" ")]);
   expect(run).toMatchObject({ code: 0, stderr: expect.stringContaining(`${outside.url} ${why}`) });
   expect(run.stdout).not.toContain(outside.url);
+});
+
+test.each([
+  ["has a leader", { leaderId: 1n }, 0n],
+  ["has a configuration that is not older", {}, 5n],
+])("status does not take an unlisted member for removed if it %s", async (_, header, configurationIndex) => {
+  const member = await replicaOf(0xc1n);
+  const added = await replicaOf(0xc1n, member.url);
+  added.hooks.maintenance = {
+    status: () => ({
+      header: { ...header, clusterId: 0xc1n, memberId: 2n },
+      role: Role.LEARNER,
+      configurationIndex,
+    }),
+  };
+  const run = await runCli(["--endpoints", `${member.url},${added.url}`, "status"]);
+  expect(run).toMatchObject({ code: 0, stderr: "" });
 });
 
 test.each(["status", "health --members", "hash"])(

@@ -82,7 +82,7 @@ test.each([
     now.mockReturnValue(1000);
     await expect(answer.turn()).rejects.toThrow("the deadline passed");
   });
-  expect(spies[queue].mock.lastCall?.at(-1)).toMatchObject({ deadlineMs: 1000 });
+  expect(spies[queue].mock.lastCall?.at(-1)).toMatchObject({ deadlineMs: 1000, backlogDeadlineMs: 100 });
 });
 
 test("a list that starts again after a compaction keeps its extended deadline", async () => {

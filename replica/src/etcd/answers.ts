@@ -87,7 +87,12 @@ export class Answer {
     this.memory = memory;
     this.#queues = queues;
     // etcd has no deadline for reads, and Go's client repeats a read that has timed out up to 100 times.
-    this.#call = { ...call, deadlineMs: call.deadlineMs + (call.extensionMs ?? 0) };
+    const { deadlineMs, extensionMs = 0 } = call;
+    this.#call = {
+      ...call,
+      deadlineMs: deadlineMs + extensionMs,
+      ...(extensionMs > 0 && { backlogDeadlineMs: deadlineMs }),
+    };
     this.#encoding = encoding;
     this.#take = take;
   }

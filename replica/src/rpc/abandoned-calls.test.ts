@@ -96,6 +96,8 @@ it("a plain HTTP read that ends because its caller has disconnected is counted a
   await until(() => harness.api.calls.length === 1, "a call");
   const context = (harness.api.calls[0]!.options as CallOptions).caller;
   expect(context!.isClosed).toBe(false);
+  // A read of the etcd API may run longer than the default deadline.
+  skip(30_000);
   caller.abort();
   await expect(answer).rejects.toThrow("aborted");
   await until(() => context!.isClosed, "a closed request");

@@ -107,17 +107,16 @@ async function run(
   try {
     return { answer: await method.run(plain), code: "ok" };
   } catch (refusal) {
-    if (refusal instanceof CallerLeft || isAbandonedRead(refusal, plain.options)) {
+    if (refusal instanceof CallerLeft || isAbandoned(refusal, plain.options)) {
       return { answer: { status: 499, body: "" }, code: canceledCode };
     }
     return { ...method.refuse(refusal, to), refusal };
   }
 }
 
-/** Whether a read has ended before its deadline because its caller disconnected. This is no failure of the store. */
-function isAbandonedRead(thrown: unknown, { caller, deadlineMs }: CallOptions): boolean {
-  const hasEnded = thrown instanceof ReplicaError && thrown.reason === "deadline-exceeded";
-  return hasEnded && caller?.isClosed === true && performance.now() < deadlineMs;
+/** A read fails with deadline-exceeded when its caller disconnects. This must not count as a failure of the store. */
+function isAbandoned(thrown: unknown, { caller }: CallOptions): boolean {
+  return caller?.isClosed === true && thrown instanceof ReplicaError && thrown.reason === "deadline-exceeded";
 }
 
 /** The caller has disconnected before the end of its body. This must not count as a failure of the store. */

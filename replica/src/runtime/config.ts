@@ -179,7 +179,11 @@ export const configSchema = z.object({
       "origins of web pages that may call the replica, separated by commas, such as https://app.example; * for all; none by default",
     ),
   requestTimeoutMs: milliseconds.default(5000).describe("deadline of a request that specifies none"),
-  requestMaxTimeoutMs: milliseconds.default(60_000).describe("longest deadline that a request may specify"),
+  requestMaxTimeoutMs: milliseconds
+    .default(60_000)
+    .describe(
+      "longest deadline that a request may specify; long reads of the etcd API have it if they specify none",
+    ),
 
   logLevel: oneOf(logLevels)
     .default("info")

@@ -56,3 +56,13 @@ test("a waiting range releases its bytes when its caller disconnects", async () 
   expect(memory.waitingBytes).toBe(0);
   expect(await results).toMatchObject([{ status: "rejected" }]);
 });
+
+test("only ranges behind a backlog have the shorter deadline", async () => {
+  const { clock, memory, places } = setUp();
+  memory.unsentBytes = () => 600;
+  for (let ranges = 0; ranges < 100; ranges++) {
+    places.take(1, { deadlineMs: 1000, backlogDeadlineMs: 50 }).catch(() => {});
+  }
+  await clock.idle(200);
+  expect(memory.waitingBytes).toBe(limits.longRangesMax + 1);
+});

@@ -1,9 +1,9 @@
-import type { CallEnd } from "./call-end.ts";
 import type { Clock } from "./clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { oncePending } from "./once-pending.ts";
 import { type ReadMemory, type ReadWaiter, waitExpiredError } from "./read-memory.ts";
+import type { CallOptions } from "./replica-api.ts";
 
 type PlaceLimits = Pick<RuntimeLimits, "tickMs" | "longRangesMax">;
 
@@ -30,11 +30,14 @@ export class RangePlaces {
    * Waits for a place for a range that has read `heldBytes`. Call the returned function once, when the range stops growing.
    * Rejects with a ReplicaError if the call ends first.
    */
-  async take(heldBytes: number, call: CallEnd): Promise<() => void> {
+  async take(heldBytes: number, options: CallOptions): Promise<() => void> {
     if (this.#waiting.size === 0 && this.#isFree) {
       this.#taken++;
       return this.#leave;
     }
+    // The memory of a backlog delays all large reads, so a backlog should end soon.
+    const { deadlineMs, backlogDeadlineMs = deadlineMs, caller } = options;
+    const call = { deadlineMs: this.hasBacklog ? backlogDeadlineMs : deadlineMs, caller };
     this.#memory.waitingBytes += heldBytes;
     try {
       await new Promise<void>((begin, reject) => {

@@ -61,9 +61,11 @@ export interface CallOptions {
   readonly deadlineMs: number;
   /** The time by which a read of the etcd API may exceed the deadline, once it has begun. */
   readonly extensionMs?: number;
+  /** A shorter deadline for the wait of a long range behind a backlog of other ranges. */
+  readonly backlogDeadlineMs?: number;
   /**
-   * Reads that wait or take several steps end when this caller disconnects. The steps of a call that must clean up after
-   * a disconnect, such as Lock, have none.
+   * Long and waiting reads end when this caller disconnects. Lock and Campaign pass no caller, because they must clean up
+   * after a disconnect.
    */
   readonly caller?: Pick<RequestContext, "isClosed"> | undefined;
   /** The client requests behind this call. There are several if a member forwards their writes together. */
