@@ -223,11 +223,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Patroni 3.0 goes to another member only if a connection breaks.",
   },
   {
-    call: "A Put of Patroni at a member that catches up, or whose disk hangs",
+    call: "A Put of a standby of Patroni at a member that catches up, or whose disk hangs",
     etcd: "times out",
     rstore:
       "is applied, but the response ends one byte early unless the member has applied it within about a second. Patroni logs `IncompleteRead`",
-    reason: "Patroni then goes to another member. At this one its watch is late, so it would not fail over.",
+    reason:
+      "Patroni then goes to another member. Its watch at the lagging member is late, so the standby would not take over.",
   },
   {
     call: "Authenticate at such a replica, or at a member without a leader",

@@ -19,12 +19,12 @@ function post(path: string, reason: ReplicaError["reason"], userAgent: string) {
   return send(etcd, path, userAgent);
 }
 
-async function send({ baseUrl }: EtcdHarness, path: string, userAgent: string) {
+async function send({ baseUrl }: EtcdHarness, path: string, userAgent: string, fields = {}) {
   const sent = request(`${baseUrl}/v3/${path}`, {
     method: "POST",
     headers: { "user-agent": userAgent },
   });
-  sent.end(JSON.stringify({ key: "YQ==", ID: "7", TTL: 30 }));
+  sent.end(JSON.stringify({ key: "YQ==", ID: "7", TTL: 30, ...fields }));
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   await text(response).catch(() => "");
   return { connection: response.headers.connection, isComplete: response.complete };
@@ -61,18 +61,27 @@ describe("a member that answers a write before it has applied it", () => {
   });
   afterAll(() => member.close());
 
-  it("sends Patroni away after a put, because its watch is late there", async () => {
+  const memberKey = (role: string) => ({ value: btoa(JSON.stringify({ state: "running", role })) });
+
+  it("sends a standby of Patroni away after a put, because its watch is late there", async () => {
+    const put = (userAgent: string) => send(member, "kv/put", userAgent, memberKey("replica"));
     member.lag(0n);
-    expect(await send(member, "kv/put", patroni)).toEqual(served);
+    expect(await put(patroni)).toEqual(served);
     member.lag(1n);
-    expect(await send(member, "kv/put", patroni)).toEqual({ connection: "close", isComplete: false });
+    expect(await put(patroni)).toEqual({ connection: "close", isComplete: false });
+    expect(await put("curl/8")).toEqual(served);
   });
 
-  it("serves other callers, and the calls by which a primary without another member keeps its lock", async () => {
+  it.each([
+    ["kv/put", memberKey("primary")],
+    ["kv/put", memberKey("standby_leader")],
+    ["kv/put", { value: btoa("name of the leader") }],
+    ["kv/txn", { success: [{ request_put: { key: "YQ==" } }] }],
+    ["kv/range", {}],
+    ["lease/grant", {}],
+    ["lease/keepalive", {}],
+  ])("serves %s with %j, so that a primary without another member keeps its lock", async (path, fields) => {
     member.lag(1n);
-    expect(await send(member, "kv/put", "curl/8")).toEqual(served);
-    for (const path of ["lease/grant", "lease/keepalive", "kv/range"]) {
-      expect(await send(member, path, patroni)).toEqual(served);
-    }
+    expect(await send(member, path, patroni, fields)).toEqual(served);
   });
 });

@@ -1,7 +1,10 @@
-import type { PutResponse } from "@rstore/proto/etcd/rpc";
+import type { PutRequest, PutResponse } from "@rstore/proto/etcd/rpc";
 import { type FailOver, failOver, isWithoutMember, reasonOf } from "../rpc/fail-over.ts";
 import { endConnection, type NodeRequest } from "../rpc/node-request.ts";
 import { type ReplicaApi, ReplicaError } from "../runtime/replica-api.ts";
+
+/** Part of the value of a standby's member key. Patroni writes JSON without spaces. */
+const STANDBY_ROLE = '"role":"replica"';
 
 /** Like `failOver`, but Patroni gets an incomplete response, also from a replica that is not ready. */
 export const gatewayFailOver: FailOver = (refusal, answer, request, response) => {
@@ -14,16 +17,18 @@ export const gatewayFailOver: FailOver = (refusal, answer, request, response) =>
 };
 
 /**
- * Throws if Patroni has made a put that this member has not applied. Patroni knows its keys only from a watch, so it would
- * miss the end of its primary here. In etcd such a put times out, and Patroni goes to another member. Its other calls must
- * succeed: otherwise a primary that knows only this member would lose its lock.
+ * Sends a standby of Patroni away if this member has not applied the put of its member key. Patroni knows its keys only
+ * from a watch, so the standby would miss the end of its primary here. In etcd such a put times out, which has the same
+ * effect. The puts of a primary must succeed: after a failed one, a primary that knows only this member can demote itself.
  */
 export function failLaggingPut(
   api: Pick<ReplicaApi, "answerState">,
   request: NodeRequest,
+  { value }: PutRequest,
   { header }: PutResponse,
 ): void {
   if (!needsBrokenResponse(request) || header!.revision <= api.answerState().revision) return;
+  if (!Buffer.from(value).includes(STANDBY_ROLE)) return;
   const message = "the put is applied, but this member has not caught up with the leader: use another one";
   throw new ReplicaError("not-ready", message, { outcome: "unknown" });
 }

@@ -3,7 +3,16 @@ import { type DescMessage, fromJson, type JsonValue, type MessageShape, toJson }
 import { Code, ConnectError } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { codeToString } from "@connectrpc/connect/protocol-connect";
-import { Auth, Cluster, KV, Lease, Maintenance, type PutResponse, Watch } from "@rstore/proto/etcd/rpc";
+import {
+  Auth,
+  Cluster,
+  KV,
+  Lease,
+  Maintenance,
+  type PutRequest,
+  type PutResponse,
+  Watch,
+} from "@rstore/proto/etcd/rpc";
 import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import { memoryUsage } from "../metrics/memory-usage.ts";
@@ -181,7 +190,9 @@ function* answerers(
         const request = await readMessage(method.input, plain, parts);
         if (encoded !== undefined) return jsonParts(await encoded.json(request, plain.options));
         const response = await run(request, plain.options);
-        if (method === KV.method.put) failLaggingPut(parts.api, plain.request, response as PutResponse);
+        if (method === KV.method.put) {
+          failLaggingPut(parts.api, plain.request, request as PutRequest, response as PutResponse);
+        }
         return jsonText(showMessage(method.output, response));
       },
       refuse: (thrown: unknown, to: ReportTo) => refuse(thrown, method.name, to),

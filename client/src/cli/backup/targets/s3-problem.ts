@@ -41,13 +41,15 @@ export function s3Problem(error: unknown): string {
     return "the server's certificate is not from a trusted authority: name the authority's file in AWS_CA_BUNDLE";
   const status = statusOf(error);
   // The SDK adds this field to an answer that it can't parse, such as the error page of a proxy.
-  if ("$responseBodyText" in (error as Error)) return foreignAnswer(status);
+  const isForeign = "$responseBodyText" in (error as Error);
   const reason = connectionFailure(error as Error);
-  if (reason === "" || reason === "UnknownError") {
+  const hasNoReason = reason === "" || reason === "UnknownError";
+  if ((isForeign || hasNoReason) && status !== undefined && status >= 300 && status < 400)
+    return `the server redirects the request (${status}): check the region, and whether the server's address needs https://`;
+  if (isForeign) return foreignAnswer(status);
+  if (hasNoReason) {
     // Answers to HEAD requests have no text.
     if (status === 403) return "access denied (403): check the keys, and what they may do with the bucket";
-    if (status !== undefined && status >= 300 && status < 400)
-      return `the server redirects the request (${status}): check the region, and whether the server's address needs https://`;
     if (status !== undefined && status >= 500) return `the server failed or is overloaded (${status})`;
     return status === undefined ? name : `${name} (${status})`;
   }

@@ -351,8 +351,11 @@ describe("backups in S3", () => {
     expect(String(await read())).toBe("small");
   });
 
-  it.each([301, 307])("name the status %i of a proxy as a redirect", async (status) => {
-    server.intercept = () => [status, ""];
+  it.each([
+    [301, "<html><body><center>Moved Permanently</center><hr></body></html>"],
+    [307, ""],
+  ])("name the status %i of a proxy as a redirect", async (status, body) => {
+    server.intercept = () => [status, body];
     await expect(target.list()).rejects.toThrow(`the server redirects the request (${status}): check`);
   });
 
