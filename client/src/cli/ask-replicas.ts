@@ -231,7 +231,8 @@ function warnOfSharedClientUrls(context: CommandContext, { members }: MemberList
 
 /**
  * A leader records its `--peer-advertise`, even if that is the address of another member. The cluster goes on, but calls
- * for the leader's peer port reach the other member. Only voters count: a member and its replacement never both are.
+ * for the leader's peer port reach the other member. Only voters are compared: a learner may have the URL of the voter
+ * that it replaces.
  */
 export function warnOfSharedPeerUrls(context: CommandContext, { members }: MemberList): void {
   const voters = members.filter(({ kind, peerUrl }) => kind === "voter" && peerUrl !== "");

@@ -135,7 +135,7 @@ test("take does not claim a second job if the answer to its claim is too large",
   await expect(new Queue(storeWithLimit(tooLarge), "q").take(() => {})).rejects.toBe(tooLarge);
 });
 
-test("a worker waits from the revision after its read, and is not woken by the end of a done job's claim", async () => {
+test("a worker watches from the revision after its read, and ignores the deleted claim of a finished job", async () => {
   const keys = ["job/1", "claim/1", "claim/2", "claim/3"];
   const store = {
     prefix: () => store,

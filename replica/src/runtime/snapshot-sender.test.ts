@@ -235,7 +235,7 @@ test.each([true, false])("the core learns whether a transfer has succeeded (%s)"
   expect(results).toEqual([ok]);
 });
 
-test("a copy is replaced when the log no longer continues it (A15)", async () => {
+test("a copy is replaced when the log is compacted past it (A15)", async () => {
   await made();
   firstIndex = 106n;
   expect([sender.logForCore().snapshot(), copies]).toEqual([at(105n), 1]);
@@ -243,7 +243,7 @@ test("a copy is replaced when the log no longer continues it (A15)", async () =>
   expect([sender.logForCore().snapshot(), copies]).toEqual([undefined, 2]);
 });
 
-test("a copy is kept while a follower fetches it, although the log no longer continues it", async () => {
+test("a copy is kept while a follower fetches it, even if the log is compacted past it", async () => {
   await made();
   sender.offer(offerTo(2n, 105n));
   firstIndex = 107n;
