@@ -33,6 +33,15 @@ describe("LinearizableReads", () => {
     expect(await state(read)).toBe("served");
   });
 
+  test("a read that has timed out is not settled again when its index is applied", async () => {
+    const reads = new LinearizableReads(limits);
+    const read = reads.add(100, () => {});
+    reads.confirmed([{ requestId: requests(reads)[0]!, index: 7n }]);
+    reads.expire(100);
+    reads.serve(7n);
+    expect([await state(read), reads.pending]).toEqual(["failed", 0]);
+  });
+
   test("a member that stops fails all its reads: confirmed, sent, waiting and later ones", async () => {
     const reads = new LinearizableReads(limits);
     const add = () => reads.add(100, () => {});
