@@ -178,6 +178,7 @@ export class Lane {
     const timeoutMs = this.#attemptTimeoutMs(batch);
     const span = this.#requestSpan(batch, endpoint);
     let response: BatchResponse;
+    let requireLogin: (() => void) | undefined;
     try {
       const request = encode(BatchRequestSchema, body);
       const send: Send = (onChunk) =>
@@ -189,6 +190,9 @@ export class Lane {
           trace: span,
           canFailOver: endpoints.areSeveral,
           onChunk,
+          onWithoutLogin: (given) => {
+            requireLogin = given;
+          },
         });
       const isRepeatable = !write || batch.every((pending) => pending.write !== undefined);
       const isSmall = write && request.length <= smallMaxBytes;
@@ -203,7 +207,7 @@ export class Lane {
     span?.end();
     const header = headerFrom(response.header);
     this.#options.onAnswer(header);
-    const refusal = this.#settle(batch, response, header, requestId);
+    const refusal = this.#settle(batch, response, header, requestId, requireLogin);
     if (refusal === undefined) endpoints.succeeded(endpoint);
     else endpoints.failed(endpoint, performance.now(), refusal);
   }
@@ -258,6 +262,7 @@ export class Lane {
     response: BatchResponse,
     header: AnswerHeader,
     requestId: string,
+    requireLogin: (() => void) | undefined,
   ): AttemptError | undefined {
     let refusal: AttemptError | undefined;
     this.#options.endpoints.observe(response.header);
@@ -279,7 +284,11 @@ export class Lane {
       const attempt = attemptErrorFromAnswer(error?.code ?? 13, error?.message ?? "no result", error?.detail);
       if (blamesEndpoint(attempt, !this.#options.write)) refusal = attempt;
       this.#options.endpoints.observeError(attempt.facts);
-      this.#fail(pending, namedAttemptError(temporaryIfLoginEnded(attempt), requestId), batch.length);
+      this.#fail(
+        pending,
+        namedAttemptError(temporaryIfLoginHelps(attempt, requireLogin), requestId),
+        batch.length,
+      );
     }
     return refusal;
   }
@@ -370,10 +379,16 @@ export class Lane {
 /**
  * A replica checks the login of a request first. If it refuses a single operation as unauthenticated, the login ended after
  * that check, for example because the password was set again. A retry helps, because it makes the connection log in again.
+ * `requireLogin` is given if the request had no login because access control was off. A denial then means that access control
+ * was switched on, and that the replica has judged the operation by the client's certificate.
  */
-function temporaryIfLoginEnded(error: AttemptError): AttemptError {
+function temporaryIfLoginHelps(error: AttemptError, requireLogin: (() => void) | undefined): AttemptError {
   const { reason, message, applied, facts } = error;
-  return reason === "unauthenticated" ? new AttemptError("not-ready", message, { applied, facts }) : error;
+  const lacksLogin = reason === "permission-denied" && requireLogin !== undefined;
+  if (lacksLogin) requireLogin();
+  return lacksLogin || reason === "unauthenticated"
+    ? new AttemptError("not-ready", message, { applied, facts })
+    : error;
 }
 
 function lastDeadlineMs(batch: readonly PendingOperation[]): number {

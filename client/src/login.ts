@@ -225,14 +225,29 @@ class IdentifiedConnection implements ReplicaConnection {
     const beganMs = performance.now();
     const login = this.#logins.current;
     try {
-      if (login !== undefined) return await channel.call(path, body, withLogin(options, login));
+      if (login !== undefined) return await this.#callWith(login, channel, path, body, options);
     } catch (thrown) {
       const needsLogin = isLoginProblem(thrown) || (login?.authorization === undefined && isDenial(thrown));
       if (!needsLogin || !this.#logins.refused(login)) throw withTokenSize(thrown, login);
     }
     const renewed = await this.#logIn(channel, remainderOf(options, beganMs).timeoutMs);
-    return channel.call(path, body, withLogin(remainderOf(options, beganMs), renewed)).catch((thrown) => {
+    return this.#callWith(renewed, channel, path, body, remainderOf(options, beganMs)).catch((thrown) => {
       throw withTokenSize(thrown, renewed);
+    });
+  }
+
+  #callWith(
+    login: Login,
+    channel: Channel,
+    path: string,
+    body: Uint8Array,
+    options: RequestOptions,
+  ): Promise<Uint8Array> {
+    const response = channel.call(path, body, withLogin(options, login));
+    if (login.authorization !== undefined) return response;
+    return response.then((bytes) => {
+      options.onWithoutLogin?.(() => void this.#logins.refused(login));
+      return bytes;
     });
   }
 

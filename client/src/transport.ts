@@ -19,6 +19,8 @@ export interface RequestOptions {
   readonly isUrgent?: boolean | undefined;
   /** Called for each chunk of the response. */
   readonly onChunk?: (() => void) | undefined;
+  /** Called before the response is returned, if the client has a password and did not log in because access control was off. */
+  readonly onWithoutLogin?: (requireLogin: () => void) => void;
 }
 
 /** Sends a prepared request, and returns its response. */

@@ -103,9 +103,14 @@ it("a client certificate identifies a user, on each way that calls take", async 
     return client;
   };
   // These clients find access control off. When it is on, they must log in instead of being refused for their certificate.
-  const withPassword = () =>
-    clientOf(nobody, { auth: { user: "alice", password: "secret" }, timeoutMs: 60_000 });
+  const withPassword = (certificate = nobody) =>
+    clientOf(certificate, { auth: { user: "alice", password: "secret" }, timeoutMs: 60_000 });
   const [writer, watcher] = [withPassword(), withPassword()];
+  // The user of this certificate exists and has no rights, so a replica refuses single operations of a batch.
+  await run(plain, "user add bob --no-password");
+  const bob = await authority.issue("bob");
+  const [bobReader, bobWriter] = [withPassword(bob), withPassword(bob)];
+  await Promise.all([bobReader.get("app/a"), bobWriter.put("app/a", "0")]);
   const { revision } = await writer.put("app/a", "0");
   const watches = [1, 2].map(() => watcher.watch({ key: "app/a" }, { startRevision: revision + 1n }));
   await Promise.all(watches.map((watch) => watch.started()));
@@ -114,6 +119,9 @@ it("a client certificate identifies a user, on each way that calls take", async 
   expect(await reasonOf(writer.put("app/a", "1"))).toBe("served");
   expect(await changes).toEqual(["served", "served"]);
   expect(await reasonOf(writer.put("other", "1"))).toBe("permission-denied");
+  expect(await reasonOf(bobWriter.put("app/a", "1"))).toBe("served");
+  expect(await reasonOf(bobReader.get("app/a"))).toBe("served");
+  expect(await reasonOf(bobReader.get("other"))).toBe("permission-denied");
   expect(await reasonOf(watcher.watch({ key: "other" }).started())).toBe("permission-denied");
 
   const client = clientOf(alice);
