@@ -182,8 +182,8 @@ interface EndpointsToAsk {
 }
 
 /**
- * The client URLs of all members, and the given endpoints that belong to other clusters. Just the given endpoints if none
- * returns the members.
+ * The client URLs of all members. If the given endpoints lead to several clusters, also those of each cluster. Just the given
+ * endpoints if none returns the members.
  */
 export async function allEndpoints(context: CommandContext, given: boolean): Promise<EndpointsToAsk> {
   // Without an endpoint, no check would fail.
@@ -288,7 +288,11 @@ async function foreignEndpoints(
       role === "leader" && members.some((member) => member.id === header.memberId && member.name !== name)
     );
   };
-  return others.filter((_, at) => statuses[at] !== undefined && isForeign(statuses[at]));
+  if (!statuses.some((status) => status !== undefined && isForeign(status))) return [];
+  // The members may have left their listed addresses. Without their given ones, only the other cluster would answer.
+  const isShown = (status: ReplicaStatus): boolean =>
+    isForeign(status) || members.some(({ id }) => id === status.header.memberId);
+  return others.filter((_, at) => statuses[at] !== undefined && isShown(statuses[at]));
 }
 
 /** Undefined unless the replicas belong to different clusters, or are copies of one member. */

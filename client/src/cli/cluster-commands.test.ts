@@ -35,6 +35,19 @@ describe("endpoints of different clusters, as after a restore on every host (B3)
     expect(run.stdout).toContain(other.url);
   });
 
+  test.each(["status", "health --members", "hash"])(
+    "are reported by %s if the replica that lists its members has left its listed address",
+    async (command) => {
+      const [moved, other] = [await replicaOf(0xc1n, "http://127.0.0.1:1"), await replicaOf(0xc2n)];
+      other.hooks.cluster = moved.hooks.cluster!;
+      const endpoints = `${moved.url},${other.url}`;
+      const run = await runCli(["--endpoints", endpoints, "--timeout", "2s", ...command.split(" ")]);
+      expect(run.stderr).toContain("belong to different clusters");
+      expect(run.stdout).toContain(moved.url);
+      expect(run.stdout).toContain(other.url);
+    },
+  );
+
   test("are reported if one is far away, and the timeout allows it", async () => {
     const [near, far] = [await replicaOf(0xc1n), await farUrlOf(await replicaOf(0xc2n))];
     const { stderr } = await runCli(["--endpoints", `${near.url},${far}`, "--timeout", "40s", "status"]);
