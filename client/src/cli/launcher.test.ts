@@ -146,7 +146,7 @@ test.skipIf(announced(process.platform !== "linux" && "they need Linux")).each([
   const command = [process.execPath, rstore, "recover", "/nowhere"];
   const [program = "", ...argv] = [...asAnybody, "sh", "-c", script, ...command];
   const { status, stderr } = spawnSync(program, argv, { encoding: "utf8" });
-  expect(stderr).toMatch(/^rstore: \/nowhere has no data of a replica\n$/m);
+  expect(stderr).toMatch(/^rstore: \/nowhere has no data of a replica: .*lost\+found.*\n$/m);
   expect(status).toBe(1);
 });
 

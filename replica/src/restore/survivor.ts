@@ -40,7 +40,10 @@ export class Survivor {
   /** Throws a FatalError if the directory is in use, is damaged, or has no data of a member. */
   static async open(dataDir: string, failed: (error: FatalError) => void): Promise<Survivor> {
     if (!(await hasData(dataDir))) {
-      throw new FatalError("wrongDirectory", `${dataDir} has no data of a replica`);
+      throw new FatalError(
+        "wrongDirectory",
+        `${dataDir} has no data of a replica: check the path. After a repair of the file system, look in its lost+found (docs/guide/salvage.md)`,
+      );
     }
     const onFatal = (error: FatalError): void => failed(recoveryError(dataDir, error));
     const options = { randomBytes, decodeConfiguration, onFatal, keepsDamaged: true };
