@@ -38,10 +38,11 @@ describe("endpoints of different clusters, as after a restore on every host (B3)
   test.each(["status", "health --members", "hash"])(
     "are reported by %s if the replica that lists its members has left its listed address",
     async (command) => {
-      const [moved, other] = [await replicaOf(0xc1n, "http://127.0.0.1:1"), await replicaOf(0xc2n)];
+      const blank = await replicaOf(0n);
+      const [moved, other] = [await replicaOf(0xc1n, blank.url), await replicaOf(0xc2n)];
       other.hooks.cluster = moved.hooks.cluster!;
       const endpoints = `${moved.url},${other.url}`;
-      const run = await runCli(["--endpoints", endpoints, "--timeout", "2s", ...command.split(" ")]);
+      const run = await runCli(["--endpoints", endpoints, ...command.split(" ")]);
       expect(run.stderr).toContain("belong to different clusters");
       expect(run.stdout).toContain(moved.url);
       expect(run.stdout).toContain(other.url);
