@@ -36,6 +36,11 @@ export class AttemptError extends Error {
     const message = withoutOutcome(this.message);
     return new AttemptError(reason, message, { applied: "no", facts, endpointFailed, cause });
   }
+
+  /** A copy that is retried, for a refusal that a new login may cure. */
+  asTemporary(): AttemptError {
+    return new AttemptError("not-ready", this.message, { applied: this.applied, facts: this.facts });
+  }
 }
 
 /** Converts any error that was thrown while a request was made, sent or answered. */

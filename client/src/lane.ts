@@ -21,7 +21,7 @@ import { decideRetry, earlierFailureText, endsSession, errorToKeep, passes, writ
 import { serverTimeoutMs } from "./server-timeout.ts";
 import { type SlowRequests, smallMaxBytes } from "./slow-requests.ts";
 import type { ClientTracing, RequestSpan } from "./tracing/types.ts";
-import type { Send, TransportTraits } from "./transport.ts";
+import type { RenewLogin, Send, TransportTraits } from "./transport.ts";
 import type { AnswerHeader } from "./types.ts";
 import type { WriteSessions } from "./write-sessions.ts";
 
@@ -178,7 +178,7 @@ export class Lane {
     const timeoutMs = this.#attemptTimeoutMs(batch);
     const span = this.#requestSpan(batch, endpoint);
     let response: BatchResponse;
-    let requireLogin: (() => void) | undefined;
+    let renewLogin: RenewLogin | undefined;
     try {
       const request = encode(BatchRequestSchema, body);
       const send: Send = (onChunk) =>
@@ -191,7 +191,7 @@ export class Lane {
           canFailOver: endpoints.areSeveral,
           onChunk,
           onWithoutLogin: (given) => {
-            requireLogin = given;
+            renewLogin = given;
           },
         });
       const isRepeatable = !write || batch.every((pending) => pending.write !== undefined);
@@ -207,7 +207,7 @@ export class Lane {
     span?.end();
     const header = headerFrom(response.header);
     this.#options.onAnswer(header);
-    const refusal = this.#settle(batch, response, header, requestId, requireLogin);
+    const refusal = this.#settle(batch, response, header, requestId, renewLogin);
     if (refusal === undefined) endpoints.succeeded(endpoint);
     else endpoints.failed(endpoint, performance.now(), refusal);
   }
@@ -262,7 +262,7 @@ export class Lane {
     response: BatchResponse,
     header: AnswerHeader,
     requestId: string,
-    requireLogin: (() => void) | undefined,
+    renewLogin: RenewLogin | undefined,
   ): AttemptError | undefined {
     let refusal: AttemptError | undefined;
     this.#options.endpoints.observe(response.header);
@@ -286,7 +286,7 @@ export class Lane {
       this.#options.endpoints.observeError(attempt.facts);
       this.#fail(
         pending,
-        namedAttemptError(temporaryIfLoginHelps(attempt, requireLogin), requestId),
+        namedAttemptError(temporaryIfLoginHelps(pending, attempt, renewLogin), requestId),
         batch.length,
       );
     }
@@ -378,17 +378,18 @@ export class Lane {
 
 /**
  * A replica checks the login of a request first. If it refuses a single operation as unauthenticated, the login ended after
- * that check, for example because the password was set again. A retry helps, because it makes the connection log in again.
- * `requireLogin` is given if the request had no login because access control was off. A denial then means that access control
- * was switched on, and that the replica has judged the operation by the client's certificate.
+ * that check, for example because the password was set again. The retry is then refused as a whole, and logs in.
+ * A denial is retried only once: behind a proxy that drops logins, the next attempt has none either.
  */
-function temporaryIfLoginHelps(error: AttemptError, requireLogin: (() => void) | undefined): AttemptError {
-  const { reason, message, applied, facts } = error;
-  const lacksLogin = reason === "permission-denied" && requireLogin !== undefined;
-  if (lacksLogin) requireLogin();
-  return lacksLogin || reason === "unauthenticated"
-    ? new AttemptError("not-ready", message, { applied, facts })
-    : error;
+function temporaryIfLoginHelps(
+  pending: PendingOperation,
+  error: AttemptError,
+  renewLogin: RenewLogin | undefined,
+): AttemptError {
+  if (error.reason === "unauthenticated") return error.asTemporary();
+  if (pending.lackedLogin || renewLogin?.(error) !== true) return error;
+  pending.lackedLogin = true;
+  return error.asTemporary();
 }
 
 function lastDeadlineMs(batch: readonly PendingOperation[]): number {

@@ -92,14 +92,15 @@ class Logins {
     return this.#race.join(connection, channel);
   }
 
-  /** Returns false if this login can't be replaced by another one. */
-  refused(login: Login | undefined): boolean {
-    if (login !== undefined && login === this.#current) this.#current = undefined;
+  /** Discards the login of a request that has failed because of it. Returns whether another login may help. */
+  renewAfter(login: Login, thrown: unknown): boolean {
+    if (!isFaultOf(login, thrown)) return false;
+    if (login === this.#current) this.#current = undefined;
     const before = this.#refused;
     this.#refused = login;
     if (!("token" in this.#auth)) return true;
     // The function may return the same token again.
-    const isSame = login !== before && login?.authorization === before?.authorization;
+    const isSame = login !== before && login.authorization === before?.authorization;
     return typeof this.#auth.token === "function" && !isSame;
   }
 }
@@ -178,8 +179,6 @@ async function given(secret: Secret, field: string): Promise<string> {
 class IdentifiedConnection implements ReplicaConnection {
   readonly #connection: ReplicaConnection;
   readonly #logins: Logins;
-  /** The login of the last stream. */
-  #streamLogin: Login | undefined;
   /** The calls of `open` that have a channel and wait for the login. */
   #waitingOpens = 0;
 
@@ -224,11 +223,12 @@ class IdentifiedConnection implements ReplicaConnection {
   ): Promise<Uint8Array> {
     const beganMs = performance.now();
     const login = this.#logins.current;
-    try {
-      if (login !== undefined) return await this.#callWith(login, channel, path, body, options);
-    } catch (thrown) {
-      const needsLogin = isLoginProblem(thrown) || (login?.authorization === undefined && isDenial(thrown));
-      if (!needsLogin || !this.#logins.refused(login)) throw withTokenSize(thrown, login);
+    if (login !== undefined) {
+      try {
+        return await this.#callWith(login, channel, path, body, options);
+      } catch (thrown) {
+        if (!this.#logins.renewAfter(login, thrown)) throw withTokenSize(thrown, login);
+      }
     }
     const renewed = await this.#logIn(channel, remainderOf(options, beganMs).timeoutMs);
     return this.#callWith(renewed, channel, path, body, remainderOf(options, beganMs)).catch((thrown) => {
@@ -246,7 +246,7 @@ class IdentifiedConnection implements ReplicaConnection {
     const response = channel.call(path, body, withLogin(options, login));
     if (login.authorization !== undefined) return response;
     return response.then((bytes) => {
-      options.onWithoutLogin?.(() => void this.#logins.refused(login));
+      options.onWithoutLogin?.((error) => this.#logins.renewAfter(login, error));
       return bytes;
     });
   }
@@ -268,16 +268,10 @@ class IdentifiedConnection implements ReplicaConnection {
       const channel = await this.#connection.open();
       return { call: (path, body, given) => channel.call(path, body, { ...given, canFailOver }) };
     });
-    this.#streamLogin = login;
     const answer = await this.#connection.stream(path, body, withLogin(options, login)).catch((thrown) => {
       throw withTokenSize(thrown, login);
     });
-    if (login.authorization !== undefined) return answer;
-    return { ...answer, requireLogin: () => void this.#logins.refused(login) };
-  }
-
-  streamRefused(): boolean {
-    return this.#logins.refused(this.#streamLogin);
+    return { ...answer, renewLogin: (error) => this.#logins.renewAfter(login, error) };
   }
 
   endSilence(failure: string): void {
@@ -301,9 +295,9 @@ function withLogin<Options extends StreamOptions | RequestOptions>(
 }
 
 /** Replicas and proxies may drop a request with too large headers without a response, which looks like an outage. */
-function withTokenSize(thrown: unknown, login: Login | undefined): unknown {
+function withTokenSize(thrown: unknown, login: Login): unknown {
   if (!(thrown instanceof AttemptError) || thrown.reason !== "unavailable") return thrown;
-  const bytes = login?.authorization?.slice("Bearer ".length).length ?? 0;
+  const bytes = login.authorization?.slice("Bearer ".length).length ?? 0;
   if (bytes <= tokenUsualMaxBytes) return thrown;
   const { reason, applied, facts, endpointFailed, cause } = thrown;
   const message = `${thrown.message}; the token has ${bytes} bytes, which may be too long for the replica or a proxy`;
@@ -316,16 +310,10 @@ function remainderOf(options: RequestOptions, beganMs: number): RequestOptions {
   return { ...options, timeoutMs, serverTimeoutMs: serverTimeoutMs(timeoutMs) };
 }
 
-/** The login has ended, or access control was switched on. */
-function isLoginProblem(thrown: unknown): boolean {
-  return (
-    thrown instanceof AttemptError &&
-    thrown.reason === "unauthenticated" &&
-    thrown.facts.subject !== "password"
-  );
-}
-
-/** After access control was switched on, a replica judges a request without a login by the client's certificate. */
-function isDenial(thrown: unknown): boolean {
-  return thrown instanceof AttemptError && thrown.reason === "permission-denied";
+/** Whether the login has ended, or is missing because access control was switched on after the client found it off. */
+function isFaultOf(login: Login, thrown: unknown): boolean {
+  if (!(thrown instanceof AttemptError)) return false;
+  // A replica judges a request without a login by the client's certificate.
+  if (thrown.reason === "permission-denied") return login.authorization === undefined;
+  return thrown.reason === "unauthenticated" && thrown.facts.subject !== "password";
 }

@@ -52,10 +52,9 @@ async function readFrom(...answers: readonly (readonly Uint8Array[])[]) {
   const left = [...answers];
   const stream = vi.fn(async () => {
     const chunks = ReadableStream.from(left.shift()!);
-    return { status: 200, contentType: "application/connect+proto", chunks };
+    return { status: 200, contentType: "application/connect+proto", chunks, renewLogin: () => true };
   });
-  const connection = { stream, streamRefused: () => true };
-  const endpoint = { url: "http://replica", connection } as unknown as Endpoint;
+  const endpoint = { url: "http://replica", connection: { stream } } as unknown as Endpoint;
   const { signal } = new AbortController();
   const seen: unknown[] = [];
   try {

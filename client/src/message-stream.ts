@@ -38,27 +38,27 @@ export async function* streamMessages<I extends DescMessage, O extends DescMessa
 ): AsyncGenerator<MessageShape<O>, void, undefined> {
   const path = `/${method.parent.typeName}/${method.name}`;
   const body = framed(encode(method.input, create(method.input, request)));
-  let mayRepeat = true;
-  for (;;) {
+  let hasMessages = false;
+  for (let isRepeated = false; ; isRepeated = true) {
     const options = { requestId: nextRequestId(), signal, canFailOver, onBacklog: onProgress };
-    const { chunks, requireLogin } = await open(endpoint, path, body, options);
+    const { chunks, renewLogin } = await open(endpoint, path, body, options);
     let end: Uint8Array | undefined;
     for await (const { flag, message } of frames(chunks, endpoint.url, onProgress)) {
       if ((flag & flags.end) !== 0) {
         end = message;
         break;
       }
-      mayRepeat = false;
+      hasMessages = true;
       yield fromBinary(method.output, message);
     }
     if (end === undefined) throw broken(endpoint.url, "ended a stream without a final frame");
     const error = errorAtEnd(end);
     if (error === undefined) return;
-    const renewable = withoutLogin(error, endpoint, requireLogin);
-    if (renewable === undefined || !mayRepeat) throw renewable ?? error;
+    const isDeniedAgain = isRepeated && !hasMessages && error.reason === "permission-denied";
+    if (isDeniedAgain || renewLogin?.(error) !== true) throw error;
+    if (isRepeated || hasMessages) throw error.asTemporary();
     // The new login must come from this replica. After a restore, the next endpoint may be a member of the old cluster,
     // whose tokens this replica would refuse again and again.
-    mayRepeat = false;
   }
 }
 
@@ -75,22 +75,6 @@ async function open(
     throw await refusal(answer, url);
   }
   return answer;
-}
-
-/** The stream may be opened again at once if its login has ended or was missing, and the client can log in again. */
-function withoutLogin(
-  error: AttemptError,
-  { connection }: Endpoint,
-  requireLogin: StreamedAnswer["requireLogin"],
-): AttemptError | undefined {
-  if (error.reason === "permission-denied" && requireLogin !== undefined) {
-    // Access control was switched on, and the replica has judged the stream by the client's certificate.
-    requireLogin();
-  } else {
-    const isRenewable = error.reason === "unauthenticated" && error.facts.subject !== "password";
-    if (!isRenewable || connection.streamRefused?.() !== true) return undefined;
-  }
-  return new AttemptError("not-ready", error.message, { applied: "no", facts: error.facts });
 }
 
 function framed(message: Uint8Array): Uint8Array {

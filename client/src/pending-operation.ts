@@ -32,6 +32,8 @@ export class PendingOperation {
   /** The error of an earlier attempt, for the final message. */
   earlierError: AttemptError | undefined;
   sent = false;
+  /** An earlier attempt was denied because it had no login. */
+  lackedLogin = false;
   /** An earlier attempt may have been applied. */
   doubtful = false;
   /** The number of the write in its session. The cluster applies each number once. */

@@ -1,4 +1,8 @@
+import type { AttemptError } from "./attempt-error.ts";
 import type { RequestSpan } from "./tracing/types.ts";
+
+/** Reports an error in the response to a request. Returns true if another login may help. The next request then logs in. */
+export type RenewLogin = (error: AttemptError) => boolean;
 
 /** The metadata of a request. */
 export interface RequestOptions {
@@ -20,7 +24,7 @@ export interface RequestOptions {
   /** Called for each chunk of the response. */
   readonly onChunk?: (() => void) | undefined;
   /** Called before the response is returned, if the client has a password and did not log in because access control was off. */
-  readonly onWithoutLogin?: (requireLogin: () => void) => void;
+  readonly onWithoutLogin?: (renewLogin: RenewLogin) => void;
 }
 
 /** Sends a prepared request, and returns its response. */
@@ -46,8 +50,8 @@ export interface StreamedAnswer {
   readonly contentType: string;
   /** The server sends more data only as the chunks are consumed. Throws an AttemptError. */
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Present if the client has a password, but did not log in because access control was off. Makes the next request log in. */
-  readonly requireLogin?: () => void;
+  /** Present if the client has a password or a token. */
+  readonly renewLogin?: RenewLogin;
 }
 
 /** A request that is sent while the client closes. Its response is ignored. */
@@ -77,11 +81,6 @@ export interface ReplicaConnection {
   open(): Promise<Channel>;
   /** Sends a request with a streamed response. Rejects with an AttemptError. */
   stream(path: string, body: Uint8Array, options: StreamOptions): Promise<StreamedAnswer>;
-  /**
-   * The replica did not accept the login of a stream. Returns whether the next stream will have another login. Without
-   * this method, requests have no login.
-   */
-  streamRefused?(): boolean;
   /** Fails the calls in progress if the replica does not answer. */
   endSilence(failure: string): void;
   /**
