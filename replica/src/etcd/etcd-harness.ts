@@ -31,7 +31,7 @@ export interface EtcdHarness {
   fill(isFull: boolean): void;
   /** Sets whether the member reports that it has had no leader for three election timeouts. */
   cutOff(isCutOff: boolean): void;
-  /** Sets by how many revisions the member reports to be behind the writes that it has answered. */
+  /** Makes the member report a revision that is this much lower than that of its last write. */
   lag(revisions: bigint): void;
   /** Fails all further calls, as a replica without a member does. */
   refuse(error: Error): void;

@@ -63,7 +63,7 @@ describe("a member that answers a write before it has applied it", () => {
 
   const memberKey = (role: string) => ({ value: btoa(JSON.stringify({ state: "running", role })) });
 
-  it("sends a standby of Patroni away after a put, because its watch is late there", async () => {
+  it("fails the put of a Patroni standby, so that the standby moves to another member", async () => {
     const put = (userAgent: string) => send(member, "kv/put", userAgent, memberKey("replica"));
     member.lag(0n);
     expect(await put(patroni)).toEqual(served);

@@ -17,9 +17,9 @@ export const gatewayFailOver: FailOver = (refusal, answer, request, response) =>
 };
 
 /**
- * Sends a standby of Patroni away if this member has not applied the put of its member key. Patroni knows its keys only
- * from a watch, so the standby would miss the end of its primary here. In etcd such a put times out, which has the same
- * effect. The puts of a primary must succeed: after a failed one, a primary that knows only this member can demote itself.
+ * Fails the put of a Patroni standby's member key if this member has not applied it, so that the standby moves to another
+ * member. Patroni reads its keys from a watch, and would notice the loss of its primary late here. In etcd such a put times
+ * out. The puts of a primary must succeed: after a failed one, a primary that knows only this member can demote itself.
  */
 export function failLaggingPut(
   api: Pick<ReplicaApi, "answerState">,

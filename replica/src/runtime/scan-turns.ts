@@ -25,7 +25,7 @@ export class ScanTurns {
     this.#clock = clock;
   }
 
-  /** The returned function waits until the scan may take its next step, or until the call ends, which the scan must check. */
+  /** Returns a function to await before each step. It also resolves when the call has ended, so the scan must check that. */
   open(call: CallEnd): () => Promise<void> {
     let steps = 0;
     return () =>

@@ -342,7 +342,7 @@ describe("backups in S3", () => {
     expect(String(await read())).toBe("small");
   });
 
-  it("don't count as damaged if a proxy answers a download with a page of its own", async () => {
+  it("are not reported as damaged if a proxy returns its own page instead", async () => {
     await write(Buffer.from("small"));
     server.objectHeaders = { "content-type": "text/html; charset=utf-8" };
     await expect(read()).rejects.toThrow("the answer (200) is not one of S3");
