@@ -93,6 +93,17 @@ describe("a key in the queue", () => {
     expect(failures.at(-1)).toEqual({ key: "a", retryInMs: 100 });
   });
 
+  it("begins with the shortest delay when its object is created again", async () => {
+    const queue = queueOf();
+    for (const at of [0, 1]) {
+      queue.add("a");
+      jobs[at]!.fail();
+      await clock.advance(0);
+      queue.forget("a");
+    }
+    expect(failures.map(({ retryInMs }) => retryInMs)).toEqual([100, 100]);
+  });
+
   it("keeps its delay when another key succeeds", async () => {
     const queue = queueOf();
     queue.add("a");
@@ -142,8 +153,9 @@ describe("the queue", () => {
     expect(begun()).toEqual(["a", "b", "c"]);
   });
 
-  it("limits the rate of keys after a burst", async () => {
+  it("limits the rate of keys after a burst, however long it was idle", async () => {
     const queue = queueOf({ workers: 100, perSecond: 10, burst: 5 });
+    await clock.advance(60_000);
     for (let i = 0; i < 20; i += 1) queue.add(`k${i}`);
     await clock.advance(0);
     expect(jobs).toHaveLength(5);
@@ -151,19 +163,21 @@ describe("the queue", () => {
     expect(jobs).toHaveLength(15);
   });
 
-  it("starts nothing after a stop, and waits for running work", async () => {
+  it("starts nothing after a stop, and waits for all running work", async () => {
     const queue = queueOf();
     queue.add("a");
-    queue.addAfter("b", 10);
+    queue.add("b");
+    queue.addAfter("c", 10);
     let stopped = false;
     const stop = queue.stop().then(() => {
       stopped = true;
     });
+    jobs[0]!.end(1);
     await clock.advance(1000);
     expect(stopped).toBe(false);
-    jobs[0]!.end(1);
+    jobs[1]!.end(1);
     await stop;
     await clock.advance(1000);
-    expect(begun()).toEqual(["a"]);
+    expect(begun()).toEqual(["a", "b"]);
   });
 });

@@ -1,6 +1,7 @@
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { Store } from "../mvcc/store.ts";
 import { MemoryBackend } from "../mvcc/testing/memory-backend.ts";
+import { Watches } from "../watch/watches.ts";
 import { anyPut, openLoneMember, soon } from "./lone-member-harness.ts";
 import { ReplicaError, type WatchRequest } from "./replica-api.ts";
 import { collect, DeskHarness } from "./watch-desk-harness.ts";
@@ -76,6 +77,19 @@ test("a member without watches does no work for them and has no timers", async (
   await harness.put();
   expect([clock.timers, await clock.idle(10_000)]).toEqual([0, 0]);
   expect(desk.reading()).toEqual({ open: 0, max: 100, waiting: 0 });
+});
+
+test("a stream that closes while it waits for progress is forgotten", async () => {
+  const closed = harness.desk.open(request());
+  collect(harness.desk.open(request()));
+  harness.isFarBehind = true;
+  closed.requestProgress();
+  closed.close();
+  harness.isFarBehind = false;
+  const check = vi.spyOn(Watches.prototype, "caughtUpThrough");
+  onTestFinished(() => check.mockRestore());
+  await harness.put();
+  expect(check).not.toHaveBeenCalled();
 });
 
 test("a member that stops ends its streams and opens no new ones", async () => {
