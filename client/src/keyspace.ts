@@ -120,8 +120,9 @@ export class Keyspace {
   }
 
   /**
-   * Runs independent operations. This is not a transaction: each may fail on its own, and failures are returned as
-   * results.
+   * Runs independent operations at once. This is not a transaction: they are applied in any order, even those of one key.
+   * Each may fail on its own. A failure is not thrown, so check each result for the type "failed". All operations share
+   * `timeoutMs`.
    */
   async batch(operations: readonly BatchOperation[], options: CallOptions = {}): Promise<BatchResult[]> {
     if (!Array.isArray(operations))
