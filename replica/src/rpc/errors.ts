@@ -8,7 +8,7 @@ import {
 } from "@rstore/proto/rstore/v1/kv";
 import { TXN_RESULT_MAX_BYTES } from "@rstore/proto/words/limits";
 import { reasonToWire } from "@rstore/proto/words/wire-reasons";
-import type { AccessProblem, ReplicatedLimit, WriteRefusal } from "../apply/operation.ts";
+import type { AccessProblem, ReplicatedLimit, WriteOperation, WriteRefusal } from "../apply/operation.ts";
 import { loginEnded, permissionDenied } from "../runtime/access-errors.ts";
 import { type Outcome, type Reason, ReplicaError } from "../runtime/replica-api.ts";
 
@@ -121,7 +121,7 @@ const limitAdvice: Record<ReplicatedLimit, string> = {
  * A write that the state machine refused. It changed nothing, but an earlier attempt of the same write may have been
  * applied.
  */
-export function replicaErrorFromRefusal(refusal: WriteRefusal): ReplicaError {
+export function replicaErrorFromRefusal(refusal: WriteRefusal, operation?: WriteOperation): ReplicaError {
   const outcome = "not-applied";
   switch (refusal.reason) {
     case "compare-failed": {
@@ -143,7 +143,11 @@ export function replicaErrorFromRefusal(refusal: WriteRefusal): ReplicaError {
     }
     case "too-many-keys": {
       const { limit } = refusal;
-      const message = `one delete takes at most ${limit} keys of this range: the number and size of previous values are limited, and before cluster version 3 the number of keys of all deletes; delete without previous, or delete smaller ranges`;
+      const isPlain = operation?.type === "delete" && !operation.previous;
+      const cause = isPlain
+        ? "all deletes are limited before cluster version 3; delete smaller ranges"
+        : "the number and size of previous values are limited; delete without previous values, or delete smaller ranges";
+      const message = `one delete takes at most ${limit} keys of this range: ${cause}`;
       const detail = { subject: "delete_max_keys", limit };
       return new ReplicaError("limit-exceeded", message, { outcome, detail });
     }

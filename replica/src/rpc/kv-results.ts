@@ -5,7 +5,7 @@ import type {
   RangeResponse,
   ResponseHeader,
 } from "@rstore/proto/rstore/v1/kv";
-import type { WriteResult } from "../apply/operation.ts";
+import type { WriteOperation, WriteResult } from "../apply/operation.ts";
 import { assert } from "../assert.ts";
 import type { KeyValue } from "../mvcc/types.ts";
 import {
@@ -61,10 +61,13 @@ export async function readRange(
 }
 
 /** The result of a write that was applied, or the error of one that was not. */
-export function appliedResult(outcome: WriteOutcome | undefined): WriteResult | ReplicaError {
+export function appliedResult(
+  operation: WriteOperation,
+  outcome: WriteOutcome | undefined,
+): WriteResult | ReplicaError {
   assert(outcome !== undefined, "every write has an outcome");
   if (outcome.type === "failed") return outcome.error;
-  if (outcome.type === "refused") return replicaErrorFromRefusal(outcome.refusal);
+  if (outcome.type === "refused") return replicaErrorFromRefusal(outcome.refusal, operation);
   return outcome;
 }
 

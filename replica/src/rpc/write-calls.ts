@@ -59,7 +59,7 @@ export function resultFor<Operation extends WriteOperation>(
   operation: Operation,
   outcome: WriteOutcome | undefined,
 ): ResultOf<Operation["type"]> | ReplicaError {
-  const result = appliedResult(outcome);
+  const result = appliedResult(operation, outcome);
   if (result instanceof ReplicaError) return result;
   assert(result.type === operation.type, `a ${operation.type} has a result of type ${result.type}`);
   return result as ResultOf<Operation["type"]>;
