@@ -1,4 +1,5 @@
 import { KvService } from "@rstore/proto/rstore/v1/kv";
+import { runBatch } from "./batch.ts";
 import { jsonFrom, keyAfter, prefixEnd, textFrom } from "./bytes.ts";
 import { countField, invalidField, jsonField, nameOf, taskField } from "./call-fields.ts";
 import { refuseNullOptions } from "./call-options.ts";
@@ -120,26 +121,20 @@ export class Keyspace {
   }
 
   /**
-   * Runs independent operations at once. This is not a transaction: they are applied in any order, even those of one key.
-   * Each may fail on its own. A failure is not thrown, so check each result for the type "failed". All operations share
-   * `timeoutMs`.
+   * Runs many operations. Those of one key take effect in the order of the list, and the others at the same time. This is not a
+   * transaction: each may fail on its own. A failure is not thrown, so check each result for the type "failed".
    */
   async batch(operations: readonly BatchOperation[], options: CallOptions = {}): Promise<BatchResult[]> {
     if (!Array.isArray(operations))
       throw invalidField("operations", `must be a list, not ${nameOf(operations)}`);
-    const one = async (operation: BatchOperation): Promise<BatchResult> => {
-      const all = { ...operation, ...options };
-      try {
-        if (all.type === "put") return { type: "put", ...(await this.put(all.key, all.value, all)) };
-        if (all.type === "get") return { type: "get", ...(await this.get(all.key, all)) };
-        if (all.type === "delete") return { type: "delete", ...(await this.delete(all.key, all)) };
-        throw invalidField("type", "of an operation must be put, get or delete");
-      } catch (error) {
-        if (error instanceof RstoreError) return { type: "failed", error };
-        throw error;
-      }
-    };
-    return Promise.all(operations.map(one));
+    const shared = { ...options };
+    return runBatch(operations, async (operation) => {
+      const all = { ...operation, ...shared };
+      if (all.type === "put") return { type: "put", ...(await this.put(all.key, all.value, all)) };
+      if (all.type === "get") return { type: "get", ...(await this.get(all.key, all)) };
+      if (all.type === "delete") return { type: "delete", ...(await this.delete(all.key, all)) };
+      throw invalidField("type", "of an operation must be put, get or delete");
+    });
   }
 
   /** Reads one page of keys, in order. */
