@@ -17,6 +17,7 @@ import {
 } from "./runtime/config.ts";
 import { diskFailure } from "./runtime/lifecycle-errors.ts";
 import { loadConfig } from "./runtime/load-config.ts";
+import { misspeltVariables } from "./runtime/misspelt-variables.ts";
 import { showBytes } from "./runtime/setting-types.ts";
 import { startReplica } from "./server.ts";
 import { onStopSignal } from "./stop-signals.ts";
@@ -86,6 +87,9 @@ async function main(): Promise<void> {
     hasAuditLog: config.auditLog !== "off",
   });
   log.record("replica.starting", { version, dataDir: config.dataDir, node: process.version });
+  for (const fields of misspeltVariables(Object.keys(process.env))) {
+    log.record("replica.variable.misspelt", fields);
+  }
   await run(config, log);
 }
 

@@ -1,6 +1,7 @@
 /** The places where a package may be imported. A place is a folder, or a file without its extension. */
 export const libraries: readonly { readonly library: RegExp; readonly places: readonly string[] }[] = [
   { library: /^lmdb$/, places: ["replica/src/storage/system", "replica/src/storage/damage.test"] },
+  { library: /^leven$/, places: ["replica/src/runtime/misspelt-variables"] },
   // Loaded only for backups in S3.
   { library: /^@aws-sdk\//, places: ["client/src/cli/backup/targets"] },
   // SQLite provides file locks that end with their process. It also tests whether a file system supports mmap,

@@ -63,6 +63,7 @@ describe.each(programs)("the messages of the $name", ({ name, table }) => {
       "replica.reset",
       "replica.peer.unlisted",
       "replica.url.unlisted",
+      "replica.variable.misspelt",
       "replica.volume.unnamed",
       "storage.repaired",
       "store.lost",

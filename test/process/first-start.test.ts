@@ -28,6 +28,15 @@ it.each(["--leave", "--join=http://a.example:4101", "--help", "-V"])(
   },
 );
 
+it("a misspelt environment variable is named in the log, without its value", () => {
+  // A file as the data directory ends the start before any port is opened.
+  const argv = [replicaBinary, "--data-dir", replicaBinary];
+  const env = { ...options.env, RSTORE_JOIN_TOKNE: "secret" };
+  const { stdout } = spawnSync(process.execPath, argv, { ...options, env });
+  expect(stdout).toContain("RSTORE_JOIN_TOKNE is ignored: did you mean RSTORE_JOIN_TOKEN?");
+  expect(stdout).not.toContain("secret");
+});
+
 it("a user who may not read the installed packages is not told to install them", () => {
   const checkout = scratchDirectory("umask");
   const packages = join(checkout, "node_modules");

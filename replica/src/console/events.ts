@@ -5,6 +5,7 @@ import type { ConsoleEvent } from "./console-state.ts";
 /** The kind of event for each message of the log; null if the console does not show the message. */
 const kinds: Readonly<Record<MessageId, ConsoleEvent["kind"] | null>> = {
   "replica.starting": null,
+  "replica.variable.misspelt": null,
   "replica.identity": "process",
   "replica.started": null,
   "replica.hidden": null,

@@ -9,6 +9,13 @@ export const processMessages = defineMessages({
     meaning: "The process has read its settings and opens its data directory.",
     action: NOTHING_TO_DO,
   },
+  "replica.variable.misspelt": {
+    level: "warn",
+    text: "the environment variable {variable} is ignored: did you mean {similar}?",
+    fields: { variable: "the unknown name", similar: "the variable of a setting with a similar name" },
+    meaning: "No setting has this variable, so its value has no effect.",
+    action: "Correct or remove the variable, and restart the replica.",
+  },
   "replica.identity": {
     level: "info",
     text: "member {member}, cluster {cluster}: {state}",

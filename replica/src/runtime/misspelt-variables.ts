@@ -1,0 +1,29 @@
+import leven from "leven";
+import { configSchema, environmentName } from "./config.ts";
+
+const TYPOS_MAX = 2;
+
+/** The letters of a variable's name, without the last word if people tend to forget it. */
+function stemOf(variable: string): string {
+  return variable
+    .toUpperCase()
+    .replace(/_(MS|SECONDS|BYTES|FILE)$/, "")
+    .replace(/[_-]/g, "");
+}
+
+/**
+ * The variables that resemble the variable of a setting. Other unknown variables are no mistake: the command line, the
+ * operator and Kubernetes also use the prefix.
+ */
+export function misspeltVariables(
+  variables: readonly string[],
+): { readonly variable: string; readonly similar: string }[] {
+  const known = Object.keys(configSchema.shape).map(environmentName);
+  return variables
+    .filter((variable) => /^RST/i.test(variable) && !known.includes(variable))
+    .flatMap((variable) => {
+      const distances = known.map((name) => leven(stemOf(variable), stemOf(name)));
+      const least = Math.min(...distances);
+      return least <= TYPOS_MAX ? [{ variable, similar: known[distances.indexOf(least)]! }] : [];
+    });
+}
