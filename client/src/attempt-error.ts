@@ -37,7 +37,7 @@ export class AttemptError extends Error {
     return new AttemptError(reason, message, { applied: "no", facts, endpointFailed, cause });
   }
 
-  /** A copy that is retried, for a refusal that a new login may cure. */
+  /** A copy that counts as temporary, so that the request is sent again with a new login. */
   asTemporary(): AttemptError {
     return new AttemptError("not-ready", this.message, { applied: this.applied, facts: this.facts });
   }

@@ -14,7 +14,8 @@ function connectionWith(token: () => Promise<string>): ReplicaConnection {
       throw new AttemptError("unauthenticated", "the login has ended", { applied: "no" });
     },
   };
-  const plain = { ready: undefined, open: async () => channel } as ReplicaConnection;
+  const stream = async () => ({});
+  const plain = { ready: undefined, open: async () => channel, stream } as unknown as ReplicaConnection;
   return connectAs({ token }, () => plain)("http://replica.example", () => {});
 }
 
@@ -78,6 +79,35 @@ test.each([
     await expect(connection.open()).rejects.toMatchObject(expected);
   },
 );
+
+/** Opens a stream. The returned function refuses its login, and returns whether the stream would be opened again. */
+async function openStream(connection: ReplicaConnection): Promise<() => boolean> {
+  const { renewLogin } = await connection.stream("/", new Uint8Array(0), {} as StreamOptions);
+  return () => renewLogin!(new AttemptError("unauthenticated", "the token has expired", { applied: "no" }));
+}
+
+test("all streams go on with a new token when the old one expires, whenever they were opened", async () => {
+  const token = vi.fn(async () => "old");
+  const connection = connectionWith(token);
+  const refusals = [];
+  for (let i = 0; i < 3; i++) {
+    await vi.advanceTimersByTimeAsync(61_000);
+    refusals.push(await openStream(connection));
+  }
+  token.mockResolvedValue("new");
+  expect(refusals[0]!()).toBe(true);
+  expect(await authorizationOf(connection)).toBe("Bearer new");
+  expect(refusals.slice(1).map((refuse) => refuse())).toEqual([true, true]);
+});
+
+test("a stream ends if the function has just returned the refused token again", async () => {
+  const connection = connectionWith(async () => "same");
+  expect((await openStream(connection))()).toBe(true);
+  const [refusedAtOnce, refusedLater] = [await openStream(connection), await openStream(connection)];
+  expect(refusedAtOnce()).toBe(false);
+  await vi.advanceTimersByTimeAsync(61_000);
+  expect(refusedLater()).toBe(true);
+});
 
 test("a function for the secret that never returns is called again for the next login", async () => {
   const token = vi.fn(async () => "second").mockReturnValueOnce(new Promise(() => {}));

@@ -59,8 +59,10 @@ class Logins {
   readonly #auth: Auth;
   #current: Login | undefined;
   #race: LoginRace | undefined;
-  /** The last login that a replica refused. */
+  /** The login that a replica has refused, until the next one arrives. */
   #refused: Login | undefined;
+  /** Logins that should have replaced a refused one, but have the same token. */
+  readonly #unchanged = new WeakSet<Login>();
 
   constructor(auth: Auth) {
     this.#auth = auth;
@@ -85,6 +87,8 @@ class Logins {
     if (this.#race === undefined || this.#race.isOver) {
       this.#race = new LoginRace(logInWith(this.#auth), (login) => {
         this.#current = login;
+        if (login.authorization === this.#refused?.authorization) this.#unchanged.add(login);
+        this.#refused = undefined;
         // After the deadline, calls may already wait for another login, which can be as slow.
         this.#race?.resolve(login);
       });
@@ -95,13 +99,12 @@ class Logins {
   /** Discards the login of a request that has failed because of it. Returns whether another login may help. */
   renewAfter(login: Login, thrown: unknown): boolean {
     if (!isFaultOf(login, thrown)) return false;
-    if (login === this.#current) this.#current = undefined;
-    const before = this.#refused;
+    // A stream may have an older copy of the current token.
+    if (login.authorization === this.#current?.authorization) this.#current = undefined;
     this.#refused = login;
     if (!("token" in this.#auth)) return true;
-    // The function may return the same token again.
-    const isSame = login !== before && login.authorization === before?.authorization;
-    return typeof this.#auth.token === "function" && !isSame;
+    const hasNoOtherToken = this.#unchanged.has(login) && performance.now() < login.renewAtMs;
+    return typeof this.#auth.token === "function" && !hasNoOtherToken;
   }
 }
 
