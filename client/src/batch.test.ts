@@ -8,7 +8,7 @@ import type { BatchOperation, BatchResult, BytesLike } from "./types.ts";
 
 const put = (key: BytesLike, value: BytesLike = "1"): BatchOperation => ({ type: "put", key, value });
 const get = (key: BytesLike): BatchOperation => ({ type: "get", key });
-const prefix: BatchOperation = { type: "delete", key: "a", prefix: true };
+const clear = (key: string): BatchOperation => ({ type: "delete", key, prefix: true });
 const done = { type: "put" } as BatchResult;
 
 /** The number of the step in which each operation runs. */
@@ -30,9 +30,19 @@ test.each<[string, BatchOperation[], number[]]>([
   ["writes of one key in turn", [put("a"), put("b"), put("a"), put("b"), put("c")], [0, 0, 1, 1, 0]],
   ["a key in turn, as text or as bytes", [put("ä"), put(Buffer.from("ä"))], [0, 1]],
   ["a write after the last read", [put("a"), get("a"), get("a"), put("a")], [0, 1, 1, 2]],
-  ["deletes of prefixes between the keys", [put("a"), prefix, prefix, put("b"), prefix], [0, 1, 1, 2, 3]],
+  [
+    "a prefix and its keys in turn",
+    [get("a1"), clear("a"), put("a"), get("a2"), clear("a")],
+    [0, 1, 2, 2, 3],
+  ],
+  ["different prefixes at once", [clear("a"), put("a1"), clear("b"), put("b1"), put("c")], [0, 1, 0, 1, 0]],
+  ["nested prefixes in turn", [clear("a1"), clear("a"), clear("a2"), put("a1x")], [0, 1, 2, 2]],
   ["a delete to the end first", [{ type: "delete", key: "a", toEnd: true }, put("b")], [0, 1]],
-  ["a delete of a range first", [{ type: "delete", key: "a", rangeEnd: "c" }, put("b")], [0, 1]],
+  [
+    "a delete of a range first",
+    [{ type: "delete", key: "a1", rangeEnd: "a3" }, put("a2"), put("b")],
+    [0, 1, 0],
+  ],
 ])("a batch runs %s", async (_name, operations, steps) => {
   expect(await stepsOf(operations)).toEqual(steps);
 });
@@ -50,6 +60,11 @@ test.each([
     done,
   ]);
   expect(run).toHaveBeenCalledTimes(2);
+});
+
+test("a get that times out does not hold back a later write", async () => {
+  const run = vi.fn(async () => done).mockRejectedValueOnce(new RstoreError("deadline-exceeded", "late"));
+  expect(await runBatch([get("a"), put("a")], run)).toMatchObject([{ type: "failed" }, done]);
 });
 
 test("a get sees an earlier put with the bytes that it had at the call, also after a failed compare", async () => {

@@ -7,6 +7,19 @@ import type { BatchOperation, BatchResult } from "./types.ts";
 /** Operations that don't depend on each other, by their index in the list. */
 type Step = Map<number, BatchOperation>;
 
+/** The key or the prefix of an operation, with one character for each byte. */
+interface Target {
+  readonly text: string;
+  readonly isPrefix: boolean;
+  readonly isRead: boolean;
+}
+
+/** The first step in which the next operation can have a key or a prefix. */
+interface Lock {
+  shared: number;
+  exclusive: number;
+}
+
 /**
  * Runs operations so that those of one key take effect in the order of the list. Concurrent calls have no order, because
  * they may be sent in several requests, and are retried separately.
@@ -27,7 +40,7 @@ export async function runBatch(
         if (!(error instanceof RstoreError)) throw error;
         results[index] = { type: "failed", error };
         // A write may still be applied after a later one. And without a store, each step would wait for its timeout.
-        if (error.outcome === "unknown" || passes(error)) stoppedBy ??= error;
+        if (operation?.type !== "get" && (error.outcome === "unknown" || passes(error))) stoppedBy ??= error;
       }
     });
     await Promise.all(calls);
@@ -37,33 +50,35 @@ export async function runBatch(
 
 function notSentError(cause: RstoreError): RstoreError {
   const reason = cause.reason === "outcome-unknown" ? "deadline-exceeded" : cause.reason;
-  const message = `the operation was not sent, because an operation before it in the batch failed with ${cause.reason}`;
+  const message = `the operation was not sent, because a write in an earlier step of the batch failed with ${cause.reason}`;
   return new RstoreError(reason, message, { cause });
 }
 
-/** Puts each operation into the first step after those that it depends on. A delete of a range counts as a write of every key. */
+/**
+ * Puts each operation into the first step after those that it depends on. The rules are those of locks: a write needs its key
+ * or prefix for itself. Reads share their key, and all operations share the deleted prefixes that contain them.
+ */
 function planSteps(operations: readonly BatchOperation[]): Step[] {
-  const steps: Step[] = [];
-  /** For each key, the first step in which it may be read or written. */
-  const firstSteps = new Map<string, { readonly read: number; readonly write: number }>();
-  let afterRanges = 0;
-  let afterKeys = 0;
-  const stepOf = (operation: BatchOperation): number => {
-    if (isRangeDelete(operation)) {
-      afterRanges = afterKeys + 1;
-      return afterKeys;
-    }
-    const key = unlessInvalid(() => mapKeyFrom(bytesFrom(operation.key)));
-    if (key === undefined) return 0;
-    const { read, write } = firstSteps.get(key) ?? { read: 0, write: 0 };
-    const isRead = operation.type === "get";
-    const step = Math.max(afterRanges, isRead ? read : write);
-    firstSteps.set(key, { read: isRead ? read : step + 1, write: Math.max(write, step + 1) });
-    afterKeys = Math.max(afterKeys, step + 1);
+  const targets = Array.from(operations, (operation) => unlessInvalid(() => targetOf(operation)));
+  const prefixes = new Map<string, Lock>();
+  for (const target of targets) if (target?.isPrefix) prefixes.set(target.text, { shared: 0, exclusive: 0 });
+  const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))];
+  const keys = new Map<string, Lock>();
+
+  const stepOf = ({ text, isPrefix, isRead }: Target): number => {
+    const own = (isPrefix ? prefixes : keys).get(text) ?? { shared: 0, exclusive: 0 };
+    if (!isPrefix) keys.set(text, own);
+    const outer = prefixLengths.flatMap((length) => prefixes.get(text.slice(0, length)) ?? []);
+    const step = Math.max(isRead ? own.shared : own.exclusive, ...outer.map(({ shared }) => shared));
+    for (const lock of [own, ...outer]) lock.exclusive = Math.max(lock.exclusive, step + 1);
+    if (!isRead) own.shared = step + 1;
     return step;
   };
+
+  const steps: Step[] = [];
   for (const [index, operation] of operations.entries()) {
-    const step = stepOf(operation);
+    const target = targets[index];
+    const step = target === undefined ? 0 : stepOf(target);
     // The caller may change its objects and buffers while an operation waits for its step.
     const copy = step === 0 ? undefined : unlessInvalid(() => copyOf(operation));
     steps[step] ??= new Map();
@@ -72,8 +87,16 @@ function planSteps(operations: readonly BatchOperation[]): Step[] {
   return steps;
 }
 
-function isRangeDelete(operation: BatchOperation): boolean {
-  return operation?.type === "delete" && Boolean(operation.prefix || operation.toEnd || operation.rangeEnd);
+/** A range counts as the longest prefix that all its keys have. */
+function targetOf(operation: BatchOperation): Target {
+  const text = mapKeyFrom(bytesFrom(operation.key));
+  if (operation.type !== "delete") return { text, isPrefix: false, isRead: operation.type === "get" };
+  const { prefix, toEnd, rangeEnd } = operation;
+  if (!toEnd && !rangeEnd) return { text, isPrefix: Boolean(prefix), isRead: false };
+  const end = mapKeyFrom(bytesFrom(rangeEnd ?? ""));
+  let length = 0;
+  while (length < text.length && text[length] === end[length]) length++;
+  return { text: text.slice(0, length), isPrefix: true, isRead: false };
 }
 
 function copyOf(operation: BatchOperation): BatchOperation {

@@ -121,8 +121,8 @@ export class Keyspace {
   }
 
   /**
-   * Runs many operations. Those of one key take effect in the order of the list, and the others at the same time. This is not a
-   * transaction: each may fail on its own. A failure is not thrown, so check each result for the type "failed".
+   * Runs many operations. An operation waits for earlier operations on the same key, and its `timeoutMs` begins after that wait.
+   * This is not a transaction: each may fail on its own. A failure is not thrown, so check each result for the type "failed".
    */
   async batch(operations: readonly BatchOperation[], options: CallOptions = {}): Promise<BatchResult[]> {
     if (!Array.isArray(operations))
