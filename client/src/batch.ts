@@ -39,7 +39,7 @@ export async function runBatch(
       } catch (error) {
         if (!(error instanceof RstoreError)) throw error;
         results[index] = { type: "failed", error };
-        // A write may still be applied after a later one. And without a store, each step would wait for its timeout.
+        // A write with an unknown outcome could overtake a later one. In an outage, each step would wait for its timeout.
         if (operation?.type !== "get" && (error.outcome === "unknown" || passes(error))) stoppedBy ??= error;
       }
     });

@@ -109,6 +109,14 @@ test("a stream ends if the function has just returned the refused token again", 
   expect(refusedLater()).toBe(true);
 });
 
+test("a stream goes on if its token was refused once, and has been accepted since", async () => {
+  const connection = connectionWith(async () => "same");
+  (await openStream(connection))();
+  await openStream(connection);
+  await vi.advanceTimersByTimeAsync(61_000);
+  expect((await openStream(connection))()).toBe(true);
+});
+
 test("a function for the secret that never returns is called again for the next login", async () => {
   const token = vi.fn(async () => "second").mockReturnValueOnce(new Promise(() => {}));
   const connection = connectionWith(token);
