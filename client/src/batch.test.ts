@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { runBatch } from "./batch.ts";
 import { textFrom } from "./bytes.ts";
@@ -17,7 +16,7 @@ async function stepsOf(operations: readonly BatchOperation[]): Promise<number[]>
   const results = await runBatch(operations, async () => {
     if (running++ === 0) step++;
     const own = step;
-    await nextTurn();
+    await new Promise((resolve) => setImmediate(resolve));
     running--;
     return own as unknown as BatchResult;
   });
