@@ -1,8 +1,7 @@
-import type { AttemptError } from "./attempt-error.ts";
 import type { RequestSpan } from "./tracing/types.ts";
 
 /** Reports an error in the response to a request. Returns true if another login may help. The next request then logs in. */
-export type RenewLogin = (error: AttemptError) => boolean;
+export type RenewLogin = (error: Error) => boolean;
 
 /** The metadata of a request. */
 export interface RequestOptions {
