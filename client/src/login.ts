@@ -59,7 +59,7 @@ class Logins {
   readonly #auth: Auth;
   #current: Login | undefined;
   #race: LoginRace | undefined;
-  /** The login that a replica has refused, until the next one arrives. */
+  /** The last refused login. Cleared when a new login is obtained. */
   #refused: Login | undefined;
   /** Logins that should have replaced a refused one, but have the same token. */
   readonly #unchanged = new WeakSet<Login>();
@@ -96,7 +96,7 @@ class Logins {
     return this.#race.join(connection, channel);
   }
 
-  /** Discards the login of a request that has failed because of it. Returns whether another login may help. */
+  /** Discards a login if it caused this error. Returns whether another login may help. */
   renewAfter(login: Login, thrown: unknown): boolean {
     if (!isFaultOf(login, thrown)) return false;
     // A stream may have an older copy of the current token.

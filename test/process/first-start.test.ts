@@ -29,7 +29,7 @@ it.each(["--leave", "--join=http://a.example:4101", "--help", "-V"])(
 );
 
 it("a misspelt environment variable is named in the log, without its value", () => {
-  // A file as the data directory ends the start before any port is opened.
+  // The data directory is a file, so the replica exits before it opens a port.
   const argv = [replicaBinary, "--data-dir", replicaBinary];
   const env = { ...options.env, RSTORE_JOIN_TOKNE: "secret" };
   const { stdout } = spawnSync(process.execPath, argv, { ...options, env });

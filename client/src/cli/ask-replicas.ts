@@ -270,7 +270,7 @@ async function foreignEndpoints(
     const isBlank = status.header.clusterId === 0n;
     if (!isBlank && status.header.clusterId !== clusterId) continue;
     if (!isBlank && status.role !== "removed") {
-      // The list may come from a member that lags, and does not know a new member yet.
+      // A lagging member returns an old list, which may lack a new member.
       if (status.header.leaderId !== 0n || status.configurationIndex >= configurationIndex) continue;
       context.progress(
         `note: ${others[at]} still acts as member ${idText(status.header.memberId)}, but is not among the members below. If it was removed while it was cut off, stop or reset it: it answers serializable reads with old data`,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { DeadlineQueue } from "./deadline-queue.ts";
 
-test("an item that was passed over is removed when its caller disconnects", () => {
+test("a skipped item is removed when its caller disconnects", () => {
   const late = { call: { deadlineMs: 100, caller: { isClosed: false } } };
   const timely = { call: { deadlineMs: 1000 } };
   const queue = new DeadlineQueue<typeof timely>();

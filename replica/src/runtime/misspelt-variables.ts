@@ -3,7 +3,7 @@ import { configSchema, environmentName } from "./config.ts";
 
 const TYPOS_MAX = 2;
 
-/** The letters of a variable's name, without the last word if people tend to forget it. */
+/** A variable's name in upper case, without separators and without a suffix such as _MS or _FILE. */
 function stemOf(variable: string): string {
   return variable
     .toUpperCase()
