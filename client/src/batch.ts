@@ -2,23 +2,11 @@ import { bytesFrom, mapKeyFrom } from "./bytes.ts";
 import { RstoreError } from "./errors.ts";
 import { ownBytes } from "./key-scope.ts";
 import { passes } from "./retry.ts";
+import { StepLocks, type Target } from "./step-locks.ts";
 import type { BatchOperation, BatchResult } from "./types.ts";
 
 /** Operations that don't depend on each other, by their index in the list. */
 type Step = Map<number, BatchOperation>;
-
-/** The key or the prefix of an operation, with one character for each byte. */
-interface Target {
-  readonly text: string;
-  readonly isPrefix: boolean;
-  readonly isRead: boolean;
-}
-
-/** The first step in which the next operation can have a key or a prefix. */
-interface Lock {
-  shared: number;
-  exclusive: number;
-}
 
 /**
  * Runs operations so that those of one key take effect in the order of the list. Concurrent calls have no order, because
@@ -54,31 +42,14 @@ function notSentError(cause: RstoreError): RstoreError {
   return new RstoreError(reason, message, { cause });
 }
 
-/**
- * Puts each operation into the first step after those that it depends on. The rules are those of locks: a write needs its key
- * or prefix for itself. Reads share their key, and all operations share the deleted prefixes that contain them.
- */
+/** Puts each operation into the first step after those that it depends on. */
 function planSteps(operations: readonly BatchOperation[]): Step[] {
   const targets = Array.from(operations, (operation) => unlessInvalid(() => targetOf(operation)));
-  const prefixes = new Map<string, Lock>();
-  for (const target of targets) if (target?.isPrefix) prefixes.set(target.text, { shared: 0, exclusive: 0 });
-  const prefixLengths = [...new Set([...prefixes.keys()].map(({ length }) => length))];
-  const keys = new Map<string, Lock>();
-
-  const stepOf = ({ text, isPrefix, isRead }: Target): number => {
-    const own = (isPrefix ? prefixes : keys).get(text) ?? { shared: 0, exclusive: 0 };
-    if (!isPrefix) keys.set(text, own);
-    const outer = prefixLengths.flatMap((length) => prefixes.get(text.slice(0, length)) ?? []);
-    const step = Math.max(isRead ? own.shared : own.exclusive, ...outer.map(({ shared }) => shared));
-    for (const lock of [own, ...outer]) lock.exclusive = Math.max(lock.exclusive, step + 1);
-    if (!isRead) own.shared = step + 1;
-    return step;
-  };
-
+  const locks = new StepLocks(targets.flatMap((target) => (target?.isPrefix ? [target.text] : [])));
   const steps: Step[] = [];
   for (const [index, operation] of operations.entries()) {
     const target = targets[index];
-    const step = target === undefined ? 0 : stepOf(target);
+    const step = target === undefined ? 0 : locks.take(target);
     // The caller may change its objects and buffers while an operation waits for its step.
     const copy = step === 0 ? undefined : unlessInvalid(() => copyOf(operation));
     steps[step] ??= new Map();

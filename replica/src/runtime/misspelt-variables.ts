@@ -19,10 +19,11 @@ export function misspeltVariables(
   variables: readonly string[],
 ): { readonly variable: string; readonly similar: string }[] {
   const known = Object.keys(configSchema.shape).map(environmentName);
+  const stems = known.map(stemOf);
   return variables
     .filter((variable) => /^RST/i.test(variable) && !known.includes(variable))
     .flatMap((variable) => {
-      const distances = known.map((name) => leven(stemOf(variable), stemOf(name)));
+      const distances = stems.map((stem) => leven(stemOf(variable), stem));
       const least = Math.min(...distances);
       return least <= TYPOS_MAX ? [{ variable, similar: known[distances.indexOf(least)]! }] : [];
     });
