@@ -94,10 +94,16 @@ for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).
 
 console.log();
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
+const { RSTORE_SAMPLE_BY } = process.env;
+if (RSTORE_SAMPLE_BY !== undefined) {
+  console.log(
+    "NOT RUN, and not counted: most fault tests and scenarios with Kubernetes, which other commits choose. " +
+      'The lines with "NOT RUN" above name them, and .ci/run --all runs them.',
+  );
+}
 for (const failure of failures) console.log(failure);
 // A CI service may show only the last lines, so each failure is repeated here. The text of one can fill those lines.
 for (const { where, text } of failedTests) console.log(`${where}\n${text.replace(/^(?=.)/gm, "    ")}`);
-const { RSTORE_SAMPLE_BY } = process.env;
 if (RSTORE_SAMPLE_BY !== undefined && (failedTests.length > 0 || steps.some(({ failed }) => failed))) {
   console.log(
     "Some tests draw new cases for each commit or run, so a fault can be older than this commit and pass unnoticed in the next.\n" +

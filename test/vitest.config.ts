@@ -1,5 +1,7 @@
+import { globSync } from "node:fs";
 import { configDefaults, defineConfig } from "vitest/config";
 import { prepareTests, reportersTo, sharedSettings } from "../proto/testing/prepare-tests.ts";
+import { sample, sampleFiles } from "./cluster/sample.ts";
 
 prepareTests();
 
@@ -45,6 +47,17 @@ function partOf(mode: string): string | undefined {
   return mode in modes ? undefined : process.env.RSTORE_TEST_PART;
 }
 
+/** The files of a mode that RSTORE_SAMPLE_BY leaves to other commits. `npm test` always runs all of its files. */
+function filesNotChosen(mode: string): readonly string[] {
+  if (mode === "kubernetes") {
+    const slow = ["kubernetes/on-rstore.kubernetes.test.ts", "monitoring/monitoring.kubernetes.test.ts"];
+    return [...new Set(slow).difference(new Set(sample(slow, 1)))];
+  }
+  if (mode !== "faults") return [];
+  const all = globSync(modes.faults!, { cwd: import.meta.dirname, exclude: ["**/node_modules"] });
+  return [...new Set(all).difference(new Set(sampleFiles(all)))];
+}
+
 /** Scenarios that run at the same time. With more of them, their stores don't settle in time on two busy cores. */
 const lanes: Readonly<Record<string, number>> = { kubernetes: 4, cluster: 2 };
 
@@ -58,7 +71,7 @@ export default defineConfig(({ mode }) => {
     test: {
       ...sharedSettings,
       include: only ?? [files ?? "**/*.test.ts"],
-      exclude: [...configDefaults.exclude, ...others, ...without],
+      exclude: [...configDefaults.exclude, ...others, ...without, ...filesNotChosen(mode)],
       testTimeout: 180_000,
       hookTimeout: 180_000,
       // Most of the time is spent waiting for elections and starts, even with two cores.

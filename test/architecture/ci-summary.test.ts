@@ -83,7 +83,7 @@ it("the summary of CI shortens long values", () => {
 });
 
 /** Starts `.ci/run` as this user on a machine with few programs, and cancels it at the build. Resolves to its output. */
-function cancelledRun(uid: number): Promise<string> {
+function cancelledRun(uid: number, ...args: string[]): Promise<string> {
   const folder = scratchDirectory("cancelled");
   onTestFinished(() => removeScratch(folder));
   const ci = join(folder, ".ci");
@@ -97,17 +97,26 @@ function cancelledRun(uid: number): Promise<string> {
   // A CI service signals the whole process group.
   program("npm", 'case "$*" in "run check") exit 1 ;; "run build") kill -TERM 0 ;; esac');
   program("id", `echo ${uid}`);
-  const basics = "command -v bash cat df dirname env mktemp rm tail touch";
+  const basics = "command -v bash cat df dirname env mktemp rm sed tail touch";
   for (const path of execFileSync("bash", ["-c", basics], { encoding: "utf8" }).trim().split("\n"))
     symlinkSync(path, join(ci, basename(path)));
   const env = { ...process.env, PATH: ci };
-  const run = spawn(join(ci, "run"), { env, detached: true, stdio: ["ignore", "pipe", "ignore"] });
+  const run = spawn(join(ci, "run"), args, { env, detached: true, stdio: ["ignore", "pipe", "ignore"] });
   return textOf(run.stdout);
 }
 
 it("a cancelled run of CI ends with its summary", async () => {
   const output = await cancelledRun(0);
   expect(output).toMatch(/=== npm run build\n=== cancelled after.*step failed: npm run check\n/s);
+});
+
+it("CI says that it has run only a part of the tests, unless it has run all", async () => {
+  expect(await cancelledRun(0)).toMatch(/^NOT RUN.* \.ci\/run --all runs them/m);
+  expect(await cancelledRun(0, "--all")).toMatch(/^=== cancelled(?!.*NOT RUN)/ms);
+});
+
+it("CI answers an unknown argument with its usage, and runs nothing", async () => {
+  expect(await cancelledRun(0, "--al")).toMatch(/^(?!.*===).*\.ci\/run --all/s);
 });
 
 it("CI installs missing programs if it runs as root", async () => {

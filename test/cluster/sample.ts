@@ -15,8 +15,8 @@ export function sampleBy<T>(
 }
 
 /**
- * Some of many similar scenarios, chosen by RSTORE_SAMPLE_BY. CI sets it to the commit's hash, so that over the commits
- * all of them run. Without it all run each time.
+ * Some of many scenarios, chosen by RSTORE_SAMPLE_BY. CI sets it to the commit's hash, so that over the commits all of them
+ * run. Without it all run each time. Prints the names of the others.
  */
 export function sample<T>(
   items: readonly T[],
@@ -26,5 +26,13 @@ export function sample<T>(
   const by = process.env.RSTORE_SAMPLE_BY;
   if (by === undefined) return items;
   const chosen = new Set(sampleBy(by, items, count, nameOf));
+  const others = items.filter((item) => !chosen.has(item)).map(nameOf);
+  if (others.length > 0) console.warn(`NOT RUN (unset RSTORE_SAMPLE_BY to run them): ${others.join("; ")}`);
   return items.filter((item) => chosen.has(item));
+}
+
+/** A quarter of the files of each top folder, and at least one, so that each area is tested for each commit. */
+export function sampleFiles(files: readonly string[]): readonly string[] {
+  const folders = Map.groupBy(files, (file) => file.split("/")[0]);
+  return [...folders.values()].flatMap((ofFolder) => sample(ofFolder, Math.ceil(ofFolder.length / 4)));
 }

@@ -1,7 +1,7 @@
 import type { ReplicatedStoreSpec } from "@rstore/operator/internal/api/v1alpha1/types";
 import { announced } from "@rstore/proto/testing/skips";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { sample } from "../../cluster/sample.ts";
+import { sampleTests } from "../../cluster/sample-tests.ts";
 import { imageText } from "./environment.ts";
 import { expectSettled } from "./expect-settled.ts";
 import { KubeCluster } from "./kube-cluster.ts";
@@ -90,8 +90,10 @@ describe("the chart", () => {
 });
 
 describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
-  const scenarios: { readonly name: string; readonly run: () => Promise<void> }[] = [];
-  const scenario = (name: string, run: () => Promise<void>) => scenarios.push({ name, run });
+  const scenarios: Record<string, () => Promise<void>> = {};
+  const scenario = (name: string, run: () => Promise<void>) => {
+    scenarios[name] = run;
+  };
 
   scenario("loses one pod to a template that can't start, and recovers when it is corrected", () =>
     withStore("templates", async (store) => {
@@ -173,7 +175,7 @@ describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
   );
 
   // The first ones take the longest.
-  for (const { name, run } of sample(scenarios, 2, ({ name }) => name)) it(name, run);
+  sampleTests(1, scenarios);
 });
 
 // With `--all` only.
@@ -209,8 +211,8 @@ if (cluster.environment.all) {
 describe("stores on movable and on local volumes", () => {
   const { sharedClass, localClass, nodeFaults } = cluster.environment;
   const stores = [sharedClass, localClass].map((name) => new TestStore(cluster, `rstore-on-${name}`, name));
-  const faultIt = it.skipIf(
-    announced(nodeFaults === undefined && "RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost"),
+  const withoutFaults = announced(
+    nodeFaults === undefined && "RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost",
   );
 
   it("are created", { timeout: 10 * minutes }, async () => {
@@ -222,38 +224,31 @@ describe("stores on movable and on local volumes", () => {
     uninstallAndInstall(release, stores),
   );
 
-  faultIt("outlive a node that is killed and comes back", { timeout: 12 * minutes }, () =>
-    killAndStart(cluster, stores, nodes[1]!),
-  );
+  describe.skipIf(withoutFaults)("when nodes fail", { timeout: 26 * minutes }, () => {
+    sampleTests(1, {
+      "outlive a node that is killed and comes back": () => killAndStart(cluster, stores, nodes[1]!),
+      "outlive a node that is cut off and healed": () => cutAndHeal(cluster, stores, nodes[2]!),
+      "get back to full strength when a node stays dead": async () =>
+        killForGood(cluster, stores, await nodeUnderAll(stores, nodes.slice(1))),
+      "get back to full strength when a node is lost for good, and go on with the last of three disks after a second loss (E13)":
+        loseTwoNodes,
+    });
+  });
 
-  faultIt("outlive a node that is cut off and healed", { timeout: 12 * minutes }, () =>
-    cutAndHeal(cluster, stores, nodes[2]!),
-  );
-
-  faultIt("get back to full strength when a node stays dead", { timeout: 16 * minutes }, async () =>
-    killForGood(cluster, stores, await nodeUnderAll(stores, nodes.slice(1))),
-  );
-
-  const outliving = new TestStore(cluster, "rstore-outliving", localClass);
-
-  // Uses new stores: two members of the earlier ones may share a node by now.
-  faultIt("get back to full strength when a node is lost for good", { timeout: 16 * minutes }, async () => {
+  /** Uses new stores: two members of the earlier ones may share a node by now. */
+  async function loseTwoNodes(): Promise<void> {
     await Promise.all(stores.map(({ namespace }) => cluster.deleteNamespace(namespace)));
     const fresh = [sharedClass, localClass].map(
       (name) => new TestStore(cluster, `rstore-losing-${name}`, name),
     );
+    const outliving = new TestStore(cluster, "rstore-outliving", localClass);
     await Promise.all([
       ...fresh.map((store) => applyThree(store, safeNode)),
       createWithoutReplacement(outliving),
     ]);
     await loseNode(cluster, fresh, await nodeUnderAll(fresh, nodes.slice(1)));
-    // The next test needs room on the last node.
+    // Makes room on the last node.
     await Promise.all(fresh.map(({ namespace }) => cluster.deleteNamespace(namespace)));
-  });
-
-  faultIt(
-    "go on with the last of three disks when two nodes are lost for good (E13)",
-    { timeout: 10 * minutes },
-    () => goOnWithLastDisk(cluster, outliving, safeNode),
-  );
+    await goOnWithLastDisk(cluster, outliving, safeNode);
+  }
 });

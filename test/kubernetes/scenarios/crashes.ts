@@ -9,8 +9,7 @@ import type { World } from "../world.ts";
  * Each operator is killed after its first change took effect, before the answer; or it gets the first answer and is
  * killed before its second change.
  */
-export const moments = ["before the answer", "before the next change"] as const;
-export type Moment = (typeof moments)[number];
+type Moment = "before the answer" | "before the next change";
 
 /** Kills each operator at the chosen moment and starts the next one at once. */
 class Killer {
