@@ -87,6 +87,16 @@ for (const file of globSync("*/test-results*.json")) {
   totals.skipped += results.numPendingTests + results.numTodoTests;
 }
 
+const { RSTORE_SAMPLE_BY } = process.env;
+const ran = new Set(durations.map(({ file }) => file));
+const notRun = globSync("**/*.test.ts", { exclude: ["**/node_modules"] }).filter((file) => !ran.has(file));
+// A step that has failed or was skipped explains the files that did not run.
+if (failures.length === 0 && values.skipped.length === 0) {
+  const isSampled = (file: string) =>
+    RSTORE_SAMPLE_BY !== undefined && /\.(fault|kubernetes)\.test\.ts$/.test(file);
+  for (const file of notRun) if (!isSampled(file)) failures.push(`no step runs this file: ${file}`);
+}
+
 console.log("\n  took  slowest test files (seconds)");
 for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES)) {
   console.log(`${String(seconds).padStart(6)}  ${file}`);
@@ -94,10 +104,9 @@ for (const { file, seconds } of durations.sort((a, b) => b.seconds - a.seconds).
 
 console.log();
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
-const { RSTORE_SAMPLE_BY } = process.env;
 if (RSTORE_SAMPLE_BY !== undefined) {
   console.log(
-    "NOT RUN, and not counted: most fault tests and scenarios with Kubernetes, which other commits choose. " +
+    `NOT RUN, and not counted below: ${notRun.length} test files, and most scenarios with Kubernetes. Other commits choose them. ` +
       'The lines with "NOT RUN" above name them, and .ci/run --all runs them.',
   );
 }

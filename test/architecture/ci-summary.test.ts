@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { beforeAll, expect, it, onTestFinished } from "vitest";
 import { removeScratch, scratchDirectory } from "../cluster/reaper.ts";
@@ -80,6 +80,38 @@ it("the summary of CI names what chose its cases, and the section that says how 
 it("the summary of CI shortens long values", () => {
   expect(summary).toContain("characters left out");
   expect(summary.length).toBeLessThan(10_000);
+});
+
+/** The summary of a run in which each step has passed, and none has run these files. */
+function summaryWithout(files: readonly string[], sampleBy: string | undefined): string {
+  const folder = scratchDirectory("not-run");
+  onTestFinished(() => removeScratch(folder));
+  const write = (file: string, text: string) => {
+    mkdirSync(dirname(join(folder, file)), { recursive: true });
+    writeFileSync(join(folder, file), text);
+  };
+  for (const file of ["steps", ...files]) write(file, "");
+  const args = [join(repositoryRoot, ".ci/summary.ts"), "--steps", "steps"];
+  const env = { ...process.env, RSTORE_SAMPLE_BY: sampleBy };
+  const summarize = () => spawnSync(process.execPath, args, { cwd: folder, env, encoding: "utf8" }).stdout;
+  const counts = { numPassedTests: 1, numFailedTests: 0, numPendingTests: 0, numTodoTests: 0 };
+  for (const [file] of summarize().matchAll(/(?<=^missing: ).+/gm))
+    write(file, JSON.stringify({ ...counts, failures: [], durations: [] }));
+  return summarize();
+}
+
+it("CI counts the slow test files that a commit has not chosen", () => {
+  const files = ["test/a.fault.test.ts", "test/b.kubernetes.test.ts", "node_modules/c/c.test.ts"];
+  expect(summaryWithout(files, commit)).toMatch(/^NOT RUN.* 2 test files.*\n\d+ passed, 0 failed/m);
+});
+
+it.each([
+  ["examples/chat/a.test.ts", commit],
+  ["test/a.fault.test.ts", undefined],
+])("CI fails if no step runs %s, with RSTORE_SAMPLE_BY=%s", (file, sampleBy) => {
+  const output = summaryWithout([file], sampleBy);
+  expect(output).toContain(`no step runs this file: ${file}\n`);
+  expect(output).toContain(" passed, 1 failed");
 });
 
 /** Starts `.ci/run` as this user on a machine with few programs, and cancels it at the build. Resolves to its output. */
