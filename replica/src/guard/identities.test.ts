@@ -3,6 +3,7 @@ import type { Replica } from "../runtime/replica.ts";
 import { ReplicaError } from "../runtime/replica-api.ts";
 import { Identities } from "./identities.ts";
 import { Passwords } from "./passwords.ts";
+import { Tokens } from "./tokens.ts";
 
 const password = await new Passwords().hash("secret");
 
@@ -75,5 +76,30 @@ describe("a password that is set while the member checks one", () => {
   it("replaces the old one at once", async () => {
     const login = (await changingTo("changed")).login("alice", "secret", options);
     await expect(login).rejects.toMatchObject({ reason: "unauthenticated" });
+  });
+});
+
+describe("a login that another member has given", () => {
+  /** Judges a login of alice since `loginRevision`, at a member that has applied revision 2 and can't catch up. */
+  async function callerSince(loginRevision: number): Promise<unknown> {
+    const tokenKey = new Uint8Array(32);
+    const user = () => ({ name: "alice", password, sinceRevision: 2 });
+    const read = () => Promise.reject(new ReplicaError("deadline-exceeded", "the read failed"));
+    const replica = { rules: { isEnabled: true, revision: 2, tokenKey, user }, read };
+    const { token } = await new Tokens().create("alice", loginRevision, tokenKey);
+    const credentials = { token, password: undefined, certificateName: undefined, isEncrypted: false };
+    return new Identities(replica as unknown as Replica).callerOf(credentials);
+  }
+
+  it("is valid for the current password", async () => {
+    expect(await callerSince(2)).toMatchObject({ user: "alice" });
+  });
+
+  it("has ended if the password was changed since", async () => {
+    await expect(callerSince(1)).rejects.toMatchObject({ reason: "unauthenticated" });
+  });
+
+  it("is not called invalid by a member that lags behind it", async () => {
+    await expect(callerSince(3)).rejects.toMatchObject({ reason: "not-ready" });
   });
 });

@@ -1,6 +1,6 @@
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { AccessState } from "../apply/access-state.ts";
 import { Tokens } from "./tokens.ts";
 
@@ -33,6 +33,28 @@ it("the cache of verified tokens drops the oldest at its limit, and that token i
   expect(cached()).toEqual(["b", "c"]);
   await tokens.verify(logins[0]!.token, rules);
   expect(cached()).toEqual(["a", "c"]);
+});
+
+/** A cache that has verified one login. */
+async function withVerifiedLogin() {
+  const rules = { tokenKey: Buffer.alloc(32) } as unknown as AccessState;
+  const tokens = new Tokens();
+  const login = await tokens.create("a", 1, rules.tokenKey);
+  await tokens.verify(login.token, rules);
+  expect(tokens.known(login.token, rules)).toMatchObject({ user: "a" });
+  return { ...login, tokens, rules };
+}
+
+it("the cache of verified tokens drops a token at its end", async () => {
+  const { token, ttlMs, tokens, rules } = await withVerifiedLogin();
+  onTestFinished(() => void vi.useRealTimers());
+  vi.setSystemTime(Date.now() + ttlMs);
+  expect(tokens.known(token, rules)).toBeUndefined();
+});
+
+it("the cache of verified tokens drops a token whose key was replaced", async () => {
+  const { token, tokens } = await withVerifiedLogin();
+  expect(tokens.known(token, { tokenKey: Buffer.alloc(32, 1) } as unknown as AccessState)).toBeUndefined();
 });
 
 type KeyPair = Record<"publicKey" | "privateKey", KeyObject>;

@@ -68,3 +68,20 @@ test("the records follow a configuration that another leader has written at the 
   expect(directory.record(4n)).toEqual(added);
   expect(connected.at(-1)).toEqual([2n, 3n, 4n]);
 });
+
+test("a caller that became a member and was removed is no longer dialled", () => {
+  const { directory, connected } = setUp();
+  directory.called({ memberId: 3n, peerUrl: "http://r3" });
+  const { configuration } = configurationAt(2n, 1);
+  const withoutThird = { index: 2n, configuration: { ...configuration, voters: [1n, 2n] } };
+  directory.follow(withoutThird, 0);
+  directory.follow(withoutThird, limits.leaverMaxMs);
+  expect(connected).toEqual([[3n], [2n, 3n], [2n]]);
+});
+
+test("the number of callers that are dialled without a configuration has a bound", () => {
+  const { directory, connected } = setUp();
+  for (let id = 2; id < 3 * limits.callersMax; id++)
+    directory.called({ memberId: BigInt(id), peerUrl: `http://r${id}` });
+  expect(Math.max(...connected.map(({ length }) => length))).toBe(limits.callersMax);
+});
