@@ -1,8 +1,15 @@
-import type { X509Certificate } from "node:crypto";
+import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { createServer, type Server, type TLSSocket } from "node:tls";
+import {
+  createServer,
+  DEFAULT_CIPHERS,
+  type SecureContextOptions,
+  type Server,
+  type TLSSocket,
+} from "node:tls";
 import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Logger } from "../log.ts";
+import type { Certificate } from "./certificate.ts";
 import { certificateRefused } from "./connection-refusal.ts";
 import { CLIENT_AUTHENTICATION, wrongUsageText } from "./key-usage.ts";
 import type { ServerCertificate } from "./server-certificate.ts";
@@ -48,7 +55,7 @@ export class TlsAcceptor {
       rejectUnauthorized: false,
     });
     // Open connections keep the certificate with which they began.
-    certificate.useIn(({ cert, key, ca }) => this.#server.setSecureContext({ cert, key, ca }));
+    certificate.useIn((current) => this.#server.setSecureContext(contextOf(current)));
     this.#server.on("secureConnection", (socket) => this.#secured(socket));
     this.#server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {
       // Load balancers check ports with connections that they reset.
@@ -96,6 +103,14 @@ export class TlsAcceptor {
     const why = `its certificate is not accepted: ${code}`;
     return { why, message: `${certificateRefused}: ${flawText(code, certificate)}` };
   }
+}
+
+function contextOf({ cert, key, ca }: Certificate): SecureContextOptions {
+  // The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections.
+  const options = { cert, key, ca, ciphers: `${DEFAULT_CIPHERS}:!kRSA` };
+  // OpenSSL does not check a caller's certificate again when it resumes a session, so an expired one would stay in use.
+  // Without tickets no session is resumed, because this server keeps none.
+  return ca === undefined ? options : { ...options, secureOptions: constants.SSL_OP_NO_TICKET };
 }
 
 /**

@@ -1,0 +1,74 @@
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
+import { text } from "node:stream/consumers";
+import { type ConnectionOptions, connect } from "node:tls";
+import {
+  createTestAuthority,
+  opensslAuthority,
+  type TestAuthority,
+} from "@rstore/proto/testing/test-authority";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import type { CertificateFiles } from "./certificate.ts";
+import { ServerCertificate } from "./server-certificate.ts";
+import { TlsAcceptor } from "./tls-acceptor.ts";
+
+let authority: TestAuthority;
+beforeAll(async () => {
+  authority = await createTestAuthority();
+});
+afterAll(() => authority.close());
+
+/** Returns a port that sends `served` or the refusal. */
+async function listen(files: CertificateFiles): Promise<number> {
+  const certificate = await ServerCertificate.open({ files, port: "clients" });
+  onTestFinished(() => certificate.close());
+  const acceptor = new TlsAcceptor({ certificate, isRequired: true, protocols: ["h2"] });
+  const server = createServer((socket) =>
+    acceptor.accept(socket, (secured, refusal) => secured.end(refusal ?? "served")),
+  ).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+async function call(port: number, options: ConnectionOptions) {
+  const socket = connect({ host: "127.0.0.1", port, rejectUnauthorized: false, ...options });
+  let session: Buffer | undefined;
+  socket.on("session", (received: Buffer) => (session = received));
+  await once(socket, "secureConnect");
+  const isResumed = socket.isSessionReused();
+  return { isResumed, answer: await text(socket), session };
+}
+
+it.each(["TLSv1.2", "TLSv1.3"] as const)(
+  "checks the caller's certificate at each connection with %s, also if the caller offers an earlier session",
+  async (maxVersion) => {
+    const port = await listen({ ...(await authority.issue("server")), caFile: authority.caFile });
+    const valid = await authority.issue("alice");
+    const { answer, session } = await call(port, { maxVersion, cert: valid.cert, key: valid.key });
+    expect(answer).toBe("served");
+    const { cert, key } = await authority.issue("alice", { endsMs: Date.now() - 60_000 });
+    expect(await call(port, { maxVersion, cert, key, session })).toMatchObject({
+      isResumed: false,
+      answer: expect.stringContaining("it expired at"),
+    });
+  },
+);
+
+it("resumes sessions at a port that asks for no certificates", async () => {
+  const port = await listen({ ...(await authority.issue("server")), caFile: undefined });
+  const { session } = await call(port, {});
+  expect(await call(port, { session })).toMatchObject({ isResumed: true, answer: "served" });
+});
+
+it("refuses cipher suites without forward secrecy, as etcd 3.6 does", async () => {
+  const { certFile, keyFile } = await authority.issue("rsa");
+  const { cert, key } = opensslAuthority({ name: "rsa" });
+  writeFileSync(certFile, cert);
+  writeFileSync(keyFile, key);
+  const port = await listen({ certFile, keyFile, caFile: undefined });
+  const callWith = (ciphers: string) => call(port, { maxVersion: "TLSv1.2", ciphers });
+  expect(await callWith("ECDHE-RSA-AES128-GCM-SHA256")).toMatchObject({ answer: "served" });
+  await expect(callWith("AES128-GCM-SHA256")).rejects.toThrow("handshake failure");
+});
