@@ -260,6 +260,8 @@ test("the error for a denied read names the certificate if there is no login", a
   const { certFile, keyFile } = await authority.issue("mover");
   const client = clientOf(await closedUrl(), { cert: certFile, key: keyFile });
   await expect(client.recover(denied, 0)).rejects.toThrow("the common name of --etcd-cert");
+  // An etcd gives the same error for a certificate without a common name, which its JSON gateway requires.
+  await expect(client.recover(denied, 0)).rejects.toThrow("The certificate has none");
 });
 
 test("a call that waited for a connection reports only why the connection failed", async () => {

@@ -354,7 +354,7 @@ function deniedAdvice(name: string | undefined, { cert, prefix }: EtcdOptions): 
     return `: the user "${name}" may not read all keys${keys}. Grant that right in the etcd, or give another --etcd-user${part}`;
   }
   if (cert !== undefined) {
-    return `: the etcd takes the user from the common name of --etcd-cert. That user does not exist, or may not read all keys${keys}. Give a user with that right by --etcd-user or another certificate${part}`;
+    return `: the etcd takes the user from the common name of --etcd-cert. The certificate has none, or that user does not exist or may not read all keys${keys}. Give a user with that right by --etcd-user or another certificate${part}`;
   }
   return `: give a user that may read all keys${keys} by --etcd-user${part}`;
 }
