@@ -320,6 +320,12 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Programs need the number only to sign etcd's tokens themselves, which rstore does not accept.",
   },
   {
+    call: "Status, MemberList, Alarm, LeaseGrant by gRPC with access control: a client certificate without a common name, and no login",
+    etcd: "answers them. Calls for keys get `permission denied`, which `etcdctl endpoint health` takes for healthy",
+    rstore: "`user name is empty`, also for keys",
+    reason: "Such a certificate identifies nobody. By JSON, etcd refuses MemberList, too.",
+  },
+  {
     call: "UserChangePassword for a user without a password",
     etcd: "succeeds, but the user still can't log in",
     rstore: "the user logs in with the new password",
