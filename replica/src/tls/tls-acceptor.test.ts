@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
@@ -71,4 +72,22 @@ it("refuses cipher suites without forward secrecy, as etcd 3.6 does", async () =
   const callWith = (ciphers: string) => call(port, { maxVersion: "TLSv1.2", ciphers });
   expect(await callWith("ECDHE-RSA-AES128-GCM-SHA256")).toMatchObject({ answer: "served" });
   await expect(callWith("AES128-GCM-SHA256")).rejects.toThrow("handshake failure");
+});
+
+it("accepts a list of cipher suites that has only those of TLS 1.3", async () => {
+  const { certFile, keyFile } = await authority.issue("server");
+  const script = `
+    import { readFileSync } from "node:fs";
+    import { TlsAcceptor } from ${JSON.stringify(import.meta.resolve("./tls-acceptor.ts"))};
+    const [cert, key] = process.argv.slice(1).map((file) => readFileSync(file));
+    new TlsAcceptor({ certificate: { current: {}, useIn: (use) => use({ cert, key }) }, protocols: ["h2"] });`;
+  const args = [
+    "--tls-cipher-list=TLS_AES_256_GCM_SHA384",
+    "--input-type=module",
+    "--eval",
+    script,
+    certFile,
+    keyFile,
+  ];
+  expect(spawnSync(process.execPath, args, { encoding: "utf8" })).toMatchObject({ status: 0, stderr: "" });
 });

@@ -105,9 +105,15 @@ export class TlsAcceptor {
   }
 }
 
+/**
+ * The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections. A list from
+ * `--tls-cipher-list` stays as it is: OpenSSL refuses an exclusion if the list has only suites of TLS 1.3.
+ */
+const CIPHERS =
+  DEFAULT_CIPHERS === constants.defaultCoreCipherList ? `${DEFAULT_CIPHERS}:!kRSA` : DEFAULT_CIPHERS;
+
 function contextOf({ cert, key, ca }: Certificate): SecureContextOptions {
-  // The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections.
-  const options = { cert, key, ca, ciphers: `${DEFAULT_CIPHERS}:!kRSA` };
+  const options = { cert, key, ca, ciphers: CIPHERS };
   // OpenSSL does not check a caller's certificate again when it resumes a session, so an expired one would stay in use.
   // Without tickets no session is resumed, because this server keeps none.
   return ca === undefined ? options : { ...options, secureOptions: constants.SSL_OP_NO_TICKET };
