@@ -20,6 +20,13 @@ export function firstEnding(
   return firstInChain(own, [othersIn(trusted === undefined ? [] : [trusted]), othersIn(pems)]);
 }
 
+/** The certificate of a PEM file that ends last. */
+export function lastEnding(pem: Buffer): X509Certificate | undefined {
+  return certificatesIn(pem)
+    .map((text) => new X509Certificate(text))
+    .sort((a, b) => endsMs(b) - endsMs(a))[0];
+}
+
 /** Whether the PEM file `before` has the intermediate authority that issued the certificate in `next`, and `next` lacks it. */
 export function dropsIntermediate(before: Buffer, next: Buffer): boolean {
   const own = new X509Certificate(next);

@@ -219,3 +219,23 @@ test("unchanged files are not parsed again", async () => {
   writeFileSync(files.caFile, root.cert + (await createAuthority("next", lasting(1000))).cert);
   expect(await readCertificate(files, known)).not.toBe(known);
 });
+
+describe("an authority that issues only the certificates of callers", () => {
+  test("is a problem shortly before its end and after it, until its file has a later one", async () => {
+    const own = await issue(await createAuthority("servers", lasting(1000)));
+    const callers = await createAuthority("callers", lasting(30));
+    save(own, callers);
+    const certificate = await open();
+    const subject = 'the authority "CN=callers" for certificates of callers on the port for clients';
+    expect(certificate.problems(nowMs + 22 * DAY_MS)).toEqual([]);
+    expect(certificate.problems(nowMs + 24 * DAY_MS)).toEqual([
+      expect.stringContaining(`${subject} expires at`),
+    ]);
+    expect(certificate.problems(nowMs + 30 * DAY_MS)).toEqual([
+      expect.stringContaining(`${subject} expired at`),
+    ]);
+    save(own, callers, await createAuthority("next", lasting(1000)));
+    await certificate.read();
+    expect(certificate.problems(nowMs + 30 * DAY_MS)).toEqual([]);
+  });
+});

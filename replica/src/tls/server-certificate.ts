@@ -1,9 +1,10 @@
 import { X509Certificate } from "node:crypto";
+import { isEnding } from "@rstore/proto/program/certificate-end";
 import { problemPhrases } from "@rstore/proto/words/problems";
 import { FatalError } from "../errors.ts";
 import type { Logger } from "../log.ts";
 import { type Certificate, type CertificateFiles, readCertificate } from "./certificate.ts";
-import { dropsIntermediate } from "./chain.ts";
+import { dropsIntermediate, lastEnding } from "./chain.ts";
 import { hostOf, isValidFor } from "./port-caller.ts";
 import { readSettledCertificate } from "./settled-certificate.ts";
 
@@ -11,9 +12,6 @@ import { readSettledCertificate } from "./settled-certificate.ts";
 const READ_EVERY_MS = 5000;
 /** A reading that takes longer is reported. */
 const READ_MAX_MS = 20_000;
-const DAY_MS = 86_400_000;
-/** A certificate is reported as a problem when less time than this is left, or a fifth of its life. */
-const EXPIRY_WARNING_MS = 7 * DAY_MS;
 
 export interface ServerCertificateOptions {
   /** A certificate that is valid for the host of `clientUrl` is replaced only by another such one. */
@@ -33,6 +31,8 @@ export class ServerCertificate {
   readonly #users: ((certificate: Certificate) => void)[] = [];
   #current: Certificate;
   #flaw: string | undefined;
+  /** The authority of callers that ends last. Earlier ones don't count: a file has the old authority during a change. */
+  #lastAuthority: X509Certificate | undefined;
   /** Why the files were refused at the last reading. */
   #refusal: string | undefined;
   #reported: string | undefined;
@@ -52,6 +52,12 @@ export class ServerCertificate {
     this.#options = options;
     this.#current = certificate;
     this.#flaw = flaw;
+    // The authority of the members has issued the port's own certificate, whose end includes it.
+    if (options.findFlaw === undefined) {
+      this.useIn(({ ca }) => {
+        this.#lastAuthority = ca === undefined ? undefined : lastEnding(ca);
+      });
+    }
     this.#recordLoaded();
     this.#timer = setInterval(() => void this.read(), options.readEveryMs ?? READ_EVERY_MS).unref();
   }
@@ -70,12 +76,13 @@ export class ServerCertificate {
     use(this.#current);
   }
 
-  /** Why callers refuse the certificate, or will soon, and why its new files are not used. */
+  /** Why callers refuse the certificate or are refused, now or soon, and why its new files are not used. */
   problems(nowMs: number): string[] {
     const subject = `${problemPhrases.certificate} ${this.port}`;
     const flaw = this.#flawAt(nowMs);
     return [
       ...(flaw === undefined ? [] : [`${subject} ${flaw}`]),
+      ...this.#authorityProblems(nowMs),
       ...(this.#reported === undefined
         ? []
         : [`${problemPhrases.certificateNotUsed} ${this.port} is not used: ${this.#reported}`]),
@@ -86,10 +93,23 @@ export class ServerCertificate {
     const { endsMs, lifeMs } = this.#current;
     const refusal = validityRefusal(this.#current, nowMs) ?? this.#flaw;
     if (refusal !== undefined) return refusal;
-    const warningMs = Math.min(EXPIRY_WARNING_MS, lifeMs / 5);
-    return endsMs - nowMs < warningMs
+    return isEnding(endsMs - nowMs, lifeMs)
       ? `${problemPhrases.certificateExpires} ${endText(this.#current)}`
       : undefined;
+  }
+
+  #authorityProblems(nowMs: number): string[] {
+    if (this.#lastAuthority === undefined) return [];
+    const { validFromDate, validToDate, subject } = this.#lastAuthority;
+    const endsMs = validToDate.getTime();
+    const isReported = this.#current.endingAuthority !== undefined && this.#current.endsMs === endsMs;
+    if (isReported || !isEnding(endsMs - nowMs, endsMs - validFromDate.getTime())) return [];
+    // Node.js has no text for an empty subject.
+    const name = subject?.replaceAll("\n", ", ") ?? "";
+    const end = `${nowMs < endsMs ? "expires" : "expired"} at ${dateText(endsMs)}`;
+    return [
+      `the authority "${name}" for certificates of callers on the port for ${this.port} ${end}: add a new one to ${this.#options.files.caFile}`,
+    ];
   }
 
   /** Uses the present files if they have changed and are valid. */

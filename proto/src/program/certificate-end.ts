@@ -1,0 +1,7 @@
+/** A certificate is reported when less time than this is left, or a fifth of its life. */
+const EXPIRY_WARNING_MS = 7 * 86_400_000;
+
+/** Whether the end of a certificate is near enough to report it, or has passed. */
+export function isEnding(leftMs: number, lifeMs: number): boolean {
+  return leftMs < Math.min(EXPIRY_WARNING_MS, lifeMs / 5);
+}
