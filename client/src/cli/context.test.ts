@@ -106,3 +106,24 @@ test("a command that asks a silent replica again and again says so once", async 
   await context.withClient(() => vi.advanceTimersByTimeAsync(2_000), options);
   expect(stderr.read()).toBe("rstore: no answer yet from http://127.0.0.1:1, trying for 2 s\n");
 });
+
+test.each([
+  { lifeDays: 365, leftDays: 8, warnings: 0 },
+  { lifeDays: 365, leftDays: 6, warnings: 1 },
+  { lifeDays: 10, leftDays: 3, warnings: 0 },
+  { lifeDays: 10, leftDays: 1, warnings: 1 },
+  { lifeDays: 365, leftDays: -1, warnings: 0 },
+])(
+  "a command prints $warnings warnings if its certificate has $leftDays of $lifeDays days left",
+  async ({ lifeDays, leftDays, warnings }) => {
+    const endsMs = Date.now() + leftDays * 86_400_000;
+    const startsMs = endsMs - lifeDays * 86_400_000;
+    const { certFile, keyFile } = await authority.issue("ending", { hosts: [], startsMs, endsMs });
+    const context = contextWith({ certFile, keyFile });
+    const progress = vi.spyOn(context, "progress").mockImplementation(() => {});
+    await context.identity();
+    await context.identity();
+    const warning = [expect.stringContaining(`the certificate ${certFile} expires at 2`)];
+    expect(progress.mock.calls).toEqual(Array.from({ length: warnings }, () => warning));
+  },
+);

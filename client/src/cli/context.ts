@@ -1,6 +1,8 @@
+import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable, Writable } from "node:stream";
+import { isEnding } from "@rstore/proto/program/certificate-end";
 import { unreadFile } from "@rstore/proto/program/misread-path";
 import { certificateOfKey, decodePem, firstCertificate } from "@rstore/proto/program/pem-files";
 import { decodeText } from "@rstore/proto/program/text-file";
@@ -60,6 +62,7 @@ export class CommandContext {
   readonly #piped = new Map<string, Buffer>();
   /** The lines "no answer yet" that were printed. Each is printed once, although some commands ask a replica repeatedly. */
   readonly #silenceNotices = new Set<string>();
+  #isEndReported = false;
 
   constructor(io: CliIo, command: Command) {
     this.io = io;
@@ -155,7 +158,19 @@ export class CommandContext {
     const cert = decodePem(this.#file("--cert-file", certFile));
     const key = decodePem(this.#file("--key-file", keyFile));
     checked("--cert-file and --key-file", () => certificateOfKey({ cert, certFile, key, keyFile }));
+    this.#warnOfEnd(new X509Certificate(cert), certFile);
     return { cert, key };
+  }
+
+  /** Replicas don't report the end of a caller's certificate. After the end, their refusal names it. */
+  #warnOfEnd({ validFromDate, validToDate }: X509Certificate, certFile: string): void {
+    const leftMs = validToDate.getTime() - Date.now();
+    const lifeMs = validToDate.getTime() - validFromDate.getTime();
+    if (this.#isEndReported || leftMs <= 0 || !isEnding(leftMs, lifeMs)) return;
+    this.#isEndReported = true;
+    this.progress(
+      `warning: the certificate ${certFile} expires at ${validToDate.toISOString()}: have a new one issued`,
+    );
   }
 
   #file(flag: string, path: string): Buffer {
