@@ -720,3 +720,13 @@ it("continues the times of increments that were written during a full copy, alth
   await eventually(() => expect(target.names.length).toBeGreaterThan(5));
   expect(target.entries[5]!.timeMs).toBeGreaterThan(target.entries[3]!.timeMs);
 });
+
+it("advises a restart if its certificate is refused, because it does not read a renewed one", async () => {
+  const source = new Source();
+  source.readBackup = () => {
+    throw new ConnectError("the certificate of the caller is not accepted", Code.FailedPrecondition);
+  };
+  const { said } = await follow(source, 3_600_000, Date.now());
+  await eventually(() => expect(said.join()).toContain("Trying again"));
+  expect(said.join()).toContain("restart this command");
+});

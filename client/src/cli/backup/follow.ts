@@ -304,7 +304,10 @@ export class Follower {
       this.#last === undefined
         ? "there is none yet"
         : `the last ${what === "backup" ? "one" : "backup"} has revision ${this.#last.revision}`;
-    this.#sayRarely(`no ${what} (${last}): ${text}. Trying again`, text);
+    const advice = text.includes("certificate of the caller")
+      ? " with the same certificate: restart this command to use a new one"
+      : "";
+    this.#sayRarely(`no ${what} (${last}): ${text}. Trying again${advice}`, text);
   }
 
   /** Omits the line if a line with the same cause was printed within REPORT_EVERY_MS. */
