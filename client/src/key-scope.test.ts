@@ -21,3 +21,8 @@ describe.each([
     expect(deleteOperation(scope, "k", { toEnd: true }).operation.value).toMatchObject({ rangeEnd, toEnd });
   });
 });
+
+test.each([{ rangeEnd: "m" }, { prefix: true }])("a delete in a scope refuses toEnd with %o", (other) => {
+  const scope = new KeyScope(Uint8Array.of(0x61));
+  expect(() => deleteOperation(scope, "k", { toEnd: true, ...other })).toThrow("toEnd is not allowed");
+});

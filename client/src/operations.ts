@@ -116,6 +116,10 @@ export function deleteOperation(scope: KeyScope, key: BytesLike, options: Delete
   if (prefix || toEnd || end !== undefined) keyFrom(key);
   // An empty end means the end of the store, which is wrong if the scope ends before.
   const scopeEnd = toEnd ? prefixEnd(scope.prefix) : noBytes;
+  // The replica refuses these combinations, but it gets no `toEnd` if the scope has an end.
+  if (scopeEnd.length > 0 && (prefix || end !== undefined)) {
+    throw invalidField("toEnd", "is not allowed together with prefix or rangeEnd");
+  }
   const rangeEnd = end === undefined ? scopeEnd : ownBytes(scope.outer(end, "rangeEnd"), "rangeEnd");
   const value = create(DeleteRequestSchema, {
     key: keyFrom(scope.outer(key)),
