@@ -154,6 +154,29 @@ describe("a client over TLS", () => {
     expect(await put({ ca: authority.cert, cert, key, passphrase })).toMatchObject({ revision: 2n });
   });
 
+  test("uses a certificate that is assigned to its options later", async () => {
+    const url = await tlsReplica(await authority.issue("server"), authority.cert);
+    const expired = await authority.issue("client", { hosts: [], endsMs: Date.now() - minuteMs });
+    const tls = { ca: authority.cert, cert: expired.cert, key: expired.key };
+    const client = clientOf([url], { tls });
+    await failure(client.get("a", { timeoutMs: 200 }));
+    const { cert, key } = await authority.issue("client", { hosts: [] });
+    Object.assign(tls, { cert, key });
+    expect(await client.get("a")).toMatchObject({ keyValue: undefined });
+  });
+
+  test("reports a write as not applied if a getter of its options throws", async () => {
+    const readCa = vi.fn(() => authority.cert);
+    const tls = Object.defineProperty({}, "ca", { enumerable: true, get: readCa });
+    const client = clientOf([await tlsReplica(await authority.issue("server"))], { tls, exactlyOnce: false });
+    readCa.mockImplementation(() => readFileSync("/nowhere", "utf8"));
+    expect(await failure(client.put("a", "1"))).toMatchObject({
+      reason: "invalid-argument",
+      outcome: "not-applied",
+      message: expect.stringContaining("ENOENT"),
+    });
+  });
+
   test("takes `tls: true` for the default options, as in 0.1.0", () => {
     expect(() => clientOf(["https://127.0.0.1:1"], { tls: true as never })).not.toThrow();
   });

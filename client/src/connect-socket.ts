@@ -14,16 +14,7 @@ export function connectSocket(url: string, options: TlsOptions | undefined): net
   const host = hostname.replace(/^\[(.*)\]$/, "$1");
   const isPlain = protocol === "http:";
   const place = { host, port: Number(port || (isPlain ? 80 : 443)), lookup: sharedLookup };
-  const socket = isPlain
-    ? net.connect(place)
-    : connectTls({
-        ...(net.isIPv6(host) && { checkServerIdentity: checkHost }),
-        // Node.js accepts any Uint8Array, but its types allow only Buffers.
-        ...(withoutByteOrderMarks(options) as tls.ConnectionOptions),
-        ...place,
-        servername: options?.servername ?? serverNameOf(host),
-        ALPNProtocols: ["h2"],
-      });
+  const socket = isPlain ? net.connect(place) : connectTls(place, options);
   return socket.setNoDelay();
 }
 
@@ -41,9 +32,24 @@ function replaceMarks(pem: unknown): unknown {
   return typeof text === "string" && text !== "" ? text.replaceAll("\uFEFF", "\n") : pem;
 }
 
-/** Node.js throws for options that it can't use, before it connects. */
-function connectTls(options: tls.ConnectionOptions): tls.TLSSocket {
+/**
+ * Reads the application's options for each connection, so that it can replace a certificate. Node.js throws for options
+ * that it can't use, before it connects. A getter of the application may throw, too.
+ */
+function connectTls(
+  place: net.TcpNetConnectOpts & { host: string },
+  given: TlsOptions | undefined,
+): tls.TLSSocket {
+  let options: tls.ConnectionOptions = {};
   try {
+    options = {
+      ...(net.isIPv6(place.host) && { checkServerIdentity: checkHost }),
+      // Node.js accepts any Uint8Array, but its types allow only Buffers.
+      ...(withoutByteOrderMarks(given) as tls.ConnectionOptions),
+      ...place,
+      servername: given?.servername ?? serverNameOf(place.host),
+      ALPNProtocols: ["h2"],
+    };
     return tls.connect(options);
   } catch (cause) {
     const message = `the options for TLS can't be used: ${optionsProblem(cause as Error, options)}; nothing was sent`;

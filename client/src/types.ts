@@ -12,6 +12,7 @@ export type BytesLike = Bytes | ArrayBuffer | DataView;
  */
 export type Consistency = "linearizable" | "serializable";
 
+/** The client reads this object for each new connection. To renew a certificate, assign `cert` and `key` together. */
 export interface TlsOptions {
   readonly ca?: string | Uint8Array;
   readonly cert?: string | Uint8Array;
