@@ -1,4 +1,8 @@
-import { type ConnectionFault, connectionFault } from "@rstore/proto/words/connection-failure";
+import {
+  type ConnectionFault,
+  certificateRefused,
+  connectionFault,
+} from "@rstore/proto/words/connection-failure";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { idText } from "../bytes.ts";
 import { isConnectionError, isSilence, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
@@ -119,7 +123,7 @@ const otherService = /Protocol error|answered HTTP (?!429|431|500|50[2-4])/;
 
 /** A server that refuses a connection sends its reason only as text. */
 function refusalAdvice({ message }: RstoreError): string | undefined {
-  if (message.includes("certificate of the caller")) {
+  if (message.includes(certificateRefused)) {
     return "give a certificate that the replica accepts by --cert-file and --key-file: see docs/guide/tls.md.";
   }
   if (message.includes("requires a certificate")) {
@@ -140,7 +144,7 @@ const peerPortAdvice =
   "this command needs that peer port: run it where the members reach each other, such as on the host or in the pod of one.";
 
 function peerRefusalAdvice(error: RstoreError): string | undefined {
-  if (error.message.includes("certificate of the caller")) {
+  if (error.message.includes(certificateRefused)) {
     return "give a valid certificate of an administrator by --cert-file and --key-file.";
   }
   if (otherService.test(error.message)) {

@@ -21,6 +21,9 @@ const faultsByCode = {
   UNSPECIFIED: "unsuitable",
 } as const;
 
+/** Begins the error of a replica that refuses a caller's certificate. It must not change: the command line recognizes it. */
+export const certificateRefused = "the certificate of the caller is not accepted";
+
 export type ConnectionFault = (typeof faultsByCode)[keyof typeof faultsByCode];
 
 /** Texts to use instead of the default ones, such as to name a flag of the replica. */

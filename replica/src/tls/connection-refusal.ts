@@ -5,7 +5,6 @@ import { encodeHeaders } from "@rstore/proto/http2/header-encoder";
 import { errorCodes } from "@rstore/proto/http2/types";
 
 export const httpsRequired = "this port requires TLS: use an https URL";
-export const certificateRefused = "the certificate of the caller is not accepted";
 export const certificateRequired = "this port requires a certificate of a member or an administrator";
 
 const plainText = "text/plain; charset=utf-8";

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { certificateRefused, certificateRequired } from "./connection-refusal.ts";
+import { certificateRefused } from "@rstore/proto/words/connection-failure";
+import { certificateRequired } from "./connection-refusal.ts";
 import { memberRefusal } from "./member-certificate.ts";
 import { callerFrom } from "./port-caller.ts";
 import { ServerCertificate, type ServerCertificateOptions } from "./server-certificate.ts";

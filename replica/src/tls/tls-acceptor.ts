@@ -7,10 +7,9 @@ import {
   type Server,
   type TLSSocket,
 } from "node:tls";
-import { isWithoutIssuer } from "@rstore/proto/words/connection-failure";
+import { certificateRefused, isWithoutIssuer } from "@rstore/proto/words/connection-failure";
 import type { Logger } from "../log.ts";
 import type { Certificate } from "./certificate.ts";
-import { certificateRefused } from "./connection-refusal.ts";
 import { CLIENT_AUTHENTICATION, wrongUsageText } from "./key-usage.ts";
 import type { ServerCertificate } from "./server-certificate.ts";
 

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { decodeLeases, encodeLeases, OPTIONAL_KINDS_FROM, sectionKinds } from "@rstore/proto/backup/sections";
+import { certificateRefused } from "@rstore/proto/words/connection-failure";
 import type { Client } from "../../client.ts";
 import { LongTimer } from "../../long-timer.ts";
 import type { BackupPart } from "../../read-backup.ts";
@@ -304,7 +305,7 @@ export class Follower {
       this.#last === undefined
         ? "there is none yet"
         : `the last ${what === "backup" ? "one" : "backup"} has revision ${this.#last.revision}`;
-    const advice = text.includes("certificate of the caller")
+    const advice = text.includes(certificateRefused)
       ? " with the same certificate: restart this command to use a new one"
       : "";
     this.#sayRarely(`no ${what} (${last}): ${text}. Trying again${advice}`, text);
