@@ -48,10 +48,13 @@ test("a problem is logged when it begins and when it ends, not at each check", (
 });
 
 const certificate = "the TLS certificate for";
+const authority = 'the authority "CN=a" for certificates of callers on the port for';
 
 test.each([
   [`${certificate} clients expires at noon`, `${certificate} clients expired at noon`, false],
   [`${certificate} clients expires at noon`, `${certificate} members expired at noon`, true],
+  [`${authority} clients expires at noon`, `${authority} clients expired at noon`, false],
+  [`${authority} clients expires at noon`, `${authority} metrics expired at noon`, true],
   [
     "the new TLS certificate for members is not used: a.key contains no private key",
     "the new TLS certificate for members is not used: it expired at noon",

@@ -11,6 +11,7 @@ const subjects: readonly RegExp[] = [
   ...["clients", "members", "metrics"].flatMap((port) => [
     new RegExp(`^the TLS certificate for ${port} `),
     new RegExp(`^the new TLS certificate for ${port} `),
+    new RegExp(`^the authority .* on the port for ${port} `),
   ]),
   /^this replica is the only voter of its cluster/,
   /^(the disk is almost full|the store has reached its quota)/,
