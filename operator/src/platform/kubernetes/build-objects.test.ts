@@ -116,3 +116,9 @@ it("the immutable fields of a StatefulSet name no UID, since it may outlive the 
   };
   expect(setOf("u-1")).toEqual(setOf("u-2"));
 });
+
+it("the StatefulSet states its first ordinal, so that an apply corrects another one", () => {
+  const metadata = { name: "demo", namespace: "shop", uid: "u-1" };
+  const store = storeFrom({ apiVersion: "rstore.dev/v1alpha1", kind: "ReplicatedStore", metadata, spec: {} });
+  expect(buildStatefulSet(store, 3, {}).spec?.ordinals).toEqual({ start: 0 });
+});

@@ -43,6 +43,8 @@ export function buildStatefulSet(store: Store, slots: number, template: V1PodTem
     metadata: metadata(store, names.statefulSet(store), { annotations: { [sizeAnnotation]: String(size) } }),
     spec: {
       replicas: slots,
+      // An apply corrects only the fields that it names. Another start would end the pods of the lowest slots.
+      ordinals: { start: 0 },
       serviceName: names.peerService(store),
       podManagementPolicy: "Parallel",
       updateStrategy: { type: "OnDelete" },

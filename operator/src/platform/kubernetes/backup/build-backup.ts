@@ -91,6 +91,8 @@ export function buildBackupDeployment(
     metadata: metadata(store),
     spec: {
       replicas: 1,
+      // Ends a `kubectl rollout pause`, during which the pod would keep its earlier place and `--keep`.
+      paused: false,
       revisionHistoryLimit: 1,
       // `Recreate` waits until all old pods have ended. A pod on a lost node never ends, so backups would stop.
       strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
