@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { V1ContainerState, V1PersistentVolumeClaim, V1Pod } from "../../kube/objects.ts";
 import { damageOf, replicaFromPod } from "./observe-pod.ts";
+import { waitingDetail } from "./waiting-detail.ts";
 
 interface Waiting {
   readonly state?: V1ContainerState;
@@ -106,6 +107,18 @@ describe("the message for a process that does not run", () => {
     );
     expect(detailOf({ unscheduled }, { ...claim, spec: {} })).toContain("without a storage class");
     expect(detailOf({ unscheduled: "0/1 nodes: 1 Insufficient cpu" }, claim)).not.toContain("claim");
+  });
+
+  it("explains a claim whose storage class is the empty string, which never gets the default class", () => {
+    const message = "pod has unbound immediate PersistentVolumeClaims";
+    const pod = { status: { conditions: [{ type: "PodScheduled", status: "False", message }] } };
+    const detail = (spec: object, storageClassName?: string) =>
+      waitingDetail(pod, "Unschedulable", { spec }, { storageClassName });
+    const empty = { storageClassName: "" };
+    expect(detail(empty, "")).toContain("an empty storageClassName does not select the default class");
+    expect(detail(empty)).toContain("delete this empty claim to get one of the default storage class");
+    expect(detail({ ...empty, volumeName: "pv" })).not.toContain("default");
+    expect(detail({})).not.toContain("default");
   });
 
   it("names the image, and stays the same during the kubelet's retries", () => {

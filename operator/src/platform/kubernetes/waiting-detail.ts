@@ -102,9 +102,23 @@ function schedulerWords(
   const { storageClassName = "", volumeName = "", resources } = claim.spec ?? {};
   const size = resources?.requests?.storage;
   const asked = size === undefined ? classWords(storageClassName) : `${size} ${classWords(storageClassName)}`;
-  const other = volumeName === "" ? differenceOf(newClaim, storageClassName, size) : undefined;
-  const advice = other === undefined ? "" : `: delete this empty claim to get one ${other}`;
+  const advice = volumeName === "" ? adviceOn(newClaim, claim.spec?.storageClassName, size) : "";
   return `${words} (no volume for claim ${claim.metadata?.name}, ${asked}${advice})`;
+}
+
+/** Kubernetes gives the default class to a claim whose class is absent, but never to one whose class is "". */
+function adviceOn(
+  newClaim: NewClaim,
+  storageClassName: string | undefined,
+  size: string | undefined,
+): string {
+  const isEmpty = storageClassName === "";
+  const other =
+    isEmpty && newClaim.storageClassName === undefined
+      ? "of the default storage class"
+      : differenceOf(newClaim, storageClassName ?? "", size);
+  if (other !== undefined) return `: delete this empty claim to get one ${other}`;
+  return isEmpty ? ": an empty storageClassName does not select the default class" : "";
 }
 
 /** A claim without a volume keeps its class and its size when the spec is corrected or the store is created again. */
