@@ -1,6 +1,7 @@
 import dns from "node:dns";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer as createPlainServer } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -107,3 +108,28 @@ it.each(["AWS_ACCESS_KEY_ID", "AWS_SESSION_TOKEN"])(
     await expect(openS3Target("s3://bucket", env).list()).rejects.toThrow(new RegExp(`${name}.*stringData`));
   },
 );
+
+it.each([
+  ["AWS_ACCESS_KEY_ID", '"key"', "<Error><Code>InvalidAccessKeyId</Code><Message>no</Message></Error>"],
+  ["AWS_SECRET_ACCESS_KEY", "'secret'", "<Error><Code>SignatureDoesNotMatch</Code></Error>"],
+  ["AWS_SESSION_TOKEN", '"token"', ""],
+])("names %s if S3 refuses it in quotes, which kubectl keeps from an env file", async (name, value, body) => {
+  const server = createPlainServer((_, response) => response.writeHead(403).end(body)).listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  await once(server, "listening");
+  const env = {
+    AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: "key",
+    AWS_SECRET_ACCESS_KEY: "secret",
+  };
+  const refusal = (env: Record<string, string>) =>
+    openS3Target("s3://bucket", env).list().then(String, String);
+  const plain = await refusal(env);
+  expect(plain).not.toContain("quotes");
+  expect(await refusal({ ...env, [name]: value })).toBe(
+    `${plain}. Remove the quotes from the value of ${name}`,
+  );
+});

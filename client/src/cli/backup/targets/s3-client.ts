@@ -8,7 +8,7 @@ import { CliError, exitCodes } from "../../exit-codes.ts";
 import { agentFor, type ReadVariable } from "./s3-agent.ts";
 import { checkAnswers } from "./s3-answers.ts";
 import { type AttemptOptions, superviseAttempts } from "./s3-attempts.ts";
-import { s3Problem, statusOf } from "./s3-problem.ts";
+import { s3Problem, statusOf, withQuotedKeys } from "./s3-problem.ts";
 
 /** Attempts for each request, with growing pauses between them. */
 const ATTEMPTS_MAX = 8;
@@ -21,6 +21,12 @@ const CONNECT_MAX_MS = 10_000;
 const kmsMethods = ["aws:kms", "aws:kms:dsse"] as const;
 
 const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
+
+const keyVariables = {
+  accessKeyId: "AWS_ACCESS_KEY_ID",
+  secretAccessKey: "AWS_SECRET_ACCESS_KEY",
+  sessionToken: "AWS_SESSION_TOKEN",
+} as const;
 
 /** The server has accepted the keys of a request that it answers with one of these. */
 const missingCodes = ["NoSuchBucket", "NoSuchKey", "NoSuchUpload"];
@@ -66,8 +72,12 @@ function repeatWithNewKeys({ middlewareStack, config }: S3Client): void {
         if (![400, 401, 403, 404].includes(statusOf(error) ?? 0)) throw error;
         if (missingCodes.includes((error as Error).name)) throw error;
         const present = await config.credentials({ forceRefresh: true }).catch(() => used);
-        if (keyFields.every((field) => present[field] === used[field])) throw error;
-        return next(args);
+        if (keyFields.some((field) => present[field] !== used[field])) return next(args);
+        const quoted = keyFields.filter((field) => /^(["']).*\1$/.test(used[field] ?? ""));
+        throw withQuotedKeys(
+          error as Error,
+          quoted.map((field) => keyVariables[field]),
+        );
       }
     },
     { step: "initialize", name: "newKeys", priority: "low" },

@@ -21,8 +21,22 @@ export function statusOf(error: unknown): number | undefined {
   return (error as { $metadata?: { httpStatusCode?: number } }).$metadata?.httpStatusCode;
 }
 
-/** Some errors of the SDK have only a name. */
+/**
+ * Marks a refusal with the variables whose keys are in quotes. `kubectl create secret --from-env-file` and `docker run --env-file`
+ * keep the quotes of a file. They are not removed here, because the password of a server such as MinIO may have them.
+ */
+export function withQuotedKeys(error: Error, quotedKeys: readonly string[]): Error {
+  return quotedKeys.length === 0 ? error : Object.assign(error, { quotedKeys });
+}
+
 export function s3Problem(error: unknown): string {
+  const { quotedKeys } = error as { quotedKeys?: readonly string[] };
+  if (quotedKeys === undefined) return reasonOf(error);
+  return `${reasonOf(error)}. Remove the quotes from the value of ${quotedKeys.join(" and ")}`;
+}
+
+/** Some errors of the SDK have only a name. */
+function reasonOf(error: unknown): string {
   const { name, message } = error as Error;
   if (message === "Region is missing") return `${message}: set AWS_REGION`;
   if (isArchived(error)) {
