@@ -127,3 +127,9 @@ test.each([
     expect(progress.mock.calls).toEqual(Array.from({ length: warnings }, () => warning));
   },
 );
+
+test("a damaged block before the certificate is no error of the check for its end", async () => {
+  const { cert, certFile, keyFile } = await authority.issue("damaged-block");
+  writeFileSync(certFile, `-----BEGIN NOTE-----\n!!!\n-----END NOTE-----\n${cert}`);
+  expect(await contextWith({ certFile, keyFile }).identity()).toHaveProperty("tls.cert");
+});

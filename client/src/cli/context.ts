@@ -1,4 +1,4 @@
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Readable, Writable } from "node:stream";
@@ -157,8 +157,10 @@ export class CommandContext {
   #certificate(certFile: string, keyFile: string): TlsOptions {
     const cert = decodePem(this.#file("--cert-file", certFile));
     const key = decodePem(this.#file("--key-file", keyFile));
-    checked("--cert-file and --key-file", () => certificateOfKey({ cert, certFile, key, keyFile }));
-    this.#warnOfEnd(new X509Certificate(cert), certFile);
+    const own = checked("--cert-file and --key-file", () =>
+      certificateOfKey({ cert, certFile, key, keyFile }),
+    );
+    this.#warnOfEnd(own, certFile);
     return { cert, key };
   }
 
@@ -245,9 +247,9 @@ export class CommandContext {
 }
 
 /** Names the flags in the error of a check. */
-function checked(flags: string, check: () => unknown): void {
+function checked<T>(flags: string, check: () => T): T {
   try {
-    check();
+    return check();
   } catch (cause) {
     throw new CliError(exitCodes.usage, `${flags}: ${(cause as Error).message}`, { cause });
   }
