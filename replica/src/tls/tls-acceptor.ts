@@ -1,6 +1,7 @@
 import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import {
+  createSecureContext,
   createServer,
   DEFAULT_CIPHERS,
   type SecureContextOptions,
@@ -104,15 +105,20 @@ export class TlsAcceptor {
   }
 }
 
-/**
- * The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections. A list from
- * `--tls-cipher-list` stays as it is: OpenSSL refuses an exclusion if the list has only suites of TLS 1.3.
- */
-const CIPHERS =
-  DEFAULT_CIPHERS === constants.defaultCoreCipherList ? `${DEFAULT_CIPHERS}:!kRSA` : DEFAULT_CIPHERS;
+/** The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections. */
+function cipherSuites(): string {
+  const ciphers = `${DEFAULT_CIPHERS}:!kRSA`;
+  try {
+    createSecureContext({ ciphers });
+    return ciphers;
+  } catch {
+    // OpenSSL refuses an exclusion that leaves no suite for TLS 1.2, as with some lists of `--tls-cipher-list`.
+    return DEFAULT_CIPHERS;
+  }
+}
 
 function contextOf({ cert, key, ca }: Certificate): SecureContextOptions {
-  const options = { cert, key, ca, ciphers: CIPHERS };
+  const options = { cert, key, ca, ciphers: cipherSuites() };
   // OpenSSL does not check a caller's certificate again when it resumes a session, so an expired one would stay in use.
   // Without tickets no session is resumed, because this server keeps none.
   return ca === undefined ? options : { ...options, secureOptions: constants.SSL_OP_NO_TICKET };
