@@ -290,7 +290,7 @@ function certificateProblem(timing: Timing): Alert {
     for: timing.duration("10m"),
     summary: `${aReplica} has a problem with a TLS certificate`,
     description:
-      `${aReplica} can't use the new files of a TLS certificate, or callers refuse its certificate or will soon. ` +
+      `${aReplica} can't use the new files of a TLS certificate, or a certificate or an authority has ended or ends soon, or callers refuse its certificate. ` +
       "Correct the files before it restarts: it may not start with them.",
     fires: [{ series: problem("certificate"), at: "15m", labels: replicaLabels(0) }],
     quiet: [

@@ -223,7 +223,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} has a problem with a TLS certificate"
-          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} can't use the new files of a TLS certificate, or callers refuse its certificate or will soon. Correct the files before it restarts: it may not start with them."
+          description: "{{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.replica }} can't use the new files of a TLS certificate, or a certificate or an authority has ended or ends soon, or callers refuse its certificate. Correct the files before it restarts: it may not start with them."
           runbook: docs/runbooks/replicas.md#rstorecertificateproblem
   - name: rstore.disks
     rules:

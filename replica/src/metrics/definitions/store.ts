@@ -103,7 +103,7 @@ export const storeScraped: readonly ScrapedDefinition<ReplicaReading>[] = [
   },
   {
     name: "rstore_replica_problem",
-    help: "1 for each reason why the replica refuses all or some requests, or may lose its data. store-lost: the store was lost or damaged and is fetched from a peer; disk-refused: peers report that the disk is an old copy; already-running: peers report another process of this member; directory-lost: the data directory was deleted, unmounted or replaced; directory-denied: the replica may no longer write to its data directory; certificate: callers refuse a TLS certificate or will soon, or its new files are not used, which can prevent the next start; commit-stalled: writes wait, and the replica has seen no commit for five election timeouts.",
+    help: "1 for each reason why the replica refuses all or some requests, or may lose its data. store-lost: the store was lost or damaged and is fetched from a peer; disk-refused: peers report that the disk is an old copy; already-running: peers report another process of this member; directory-lost: the data directory was deleted, unmounted or replaced; directory-denied: the replica may no longer write to its data directory; certificate: callers refuse a TLS certificate or will soon, the authority of callers ends, or a certificate's new files are not used, which can prevent the next start; commit-stalled: writes wait, and the replica has seen no commit for five election timeouts.",
     type: "gauge",
     labels: { kind: problemKinds },
     read: ({ problems }) =>
