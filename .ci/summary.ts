@@ -106,7 +106,7 @@ console.log();
 for (const what of values.skipped) console.log(`SKIPPED: ${what}`);
 if (RSTORE_SAMPLE_BY !== undefined) {
   console.log(
-    `NOT RUN, and not counted below: ${notRun.length} test files, and most scenarios with Kubernetes. Other commits choose them. ` +
+    `NOT RUN, and not counted below: ${notRun.length} test files, and most scenarios with Kubernetes. ` +
       'The lines with "NOT RUN" above name them, and .ci/run --all runs them.',
   );
 }
