@@ -167,6 +167,6 @@ describe("an older definition that is installed over a running store", { timeout
 describe("the operator's rights in the chart", { timeout: 60_000 }, () => {
   it("exclude everything that an operator does not need", () => nothingElseIsAllowed(world));
 
-  // Holds only if all scenarios have run.
+  // This test needs the calls of all scenarios, so a run of some scenarios leaves it out.
   sampleTests(0, { "are all used in the tests above": () => everyRightIsUsed(world) });
 });

@@ -1,4 +1,4 @@
-/** A certificate is reported when less time than this is left, or a fifth of its life. */
+/** A certificate is reported when less than this time is left. One with a short life is reported in the last fifth of it. */
 const EXPIRY_WARNING_MS = 7 * 86_400_000;
 
 /** Whether the end of a certificate is near enough to report it, or has passed. */

@@ -31,7 +31,7 @@ export class ServerCertificate {
   readonly #users: ((certificate: Certificate) => void)[] = [];
   #current: Certificate;
   #flaw: string | undefined;
-  /** The authority of callers that ends last. Earlier ones don't count: a file has the old authority during a change. */
+  /** The authority in the `ca-file` that ends last. Only it is reported, because the file keeps the old one during a change. */
   #lastAuthority: X509Certificate | undefined;
   /** Why the files were refused at the last reading. */
   #refusal: string | undefined;
@@ -52,7 +52,7 @@ export class ServerCertificate {
     this.#options = options;
     this.#current = certificate;
     this.#flaw = flaw;
-    // The authority of the members has issued the port's own certificate, whose end includes it.
+    // On the port for members, the check of the port's own certificate covers the authority.
     if (options.findFlaw === undefined) {
       this.useIn(({ ca }) => {
         this.#lastAuthority = ca === undefined ? undefined : lastEnding(ca);

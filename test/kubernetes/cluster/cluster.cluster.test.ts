@@ -211,9 +211,8 @@ if (cluster.environment.all) {
 describe("stores on movable and on local volumes", () => {
   const { sharedClass, localClass, nodeFaults } = cluster.environment;
   const stores = [sharedClass, localClass].map((name) => new TestStore(cluster, `rstore-on-${name}`, name));
-  const withoutFaults = announced(
-    nodeFaults === undefined && "RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost",
-  );
+  const withoutFaults =
+    nodeFaults === undefined && "RSTORE_NODE_FAULTS is not set, so no node is cut, killed or lost";
 
   it("are created", { timeout: 10 * minutes }, async () => {
     await release.ensureCurrent();
@@ -224,7 +223,7 @@ describe("stores on movable and on local volumes", () => {
     uninstallAndInstall(release, stores),
   );
 
-  describe.skipIf(withoutFaults)("when nodes fail", { timeout: 26 * minutes }, () => {
+  describe.skipIf(announced(withoutFaults))("when nodes fail", { timeout: 26 * minutes }, () => {
     sampleTests(1, {
       "outlive a node that is killed and comes back": () => killAndStart(cluster, stores, nodes[1]!),
       "outlive a node that is cut off and healed": () => cutAndHeal(cluster, stores, nodes[2]!),
