@@ -90,62 +90,6 @@ describe("the chart", () => {
 });
 
 describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
-  const scenarios: Record<string, () => Promise<void>> = {};
-  const scenario = (name: string, run: () => Promise<void>) => {
-    scenarios[name] = run;
-  };
-
-  scenario("loses one pod to a template that can't start, and recovers when it is corrected", () =>
-    withStore("templates", async (store) => {
-      await refuseTemplate(store);
-      const { operatorImage, replicaImage } = cluster.environment;
-      const missing = imageText({ ...replicaImage, tag: "there-is-no-such-tag" });
-      const back = { image: null };
-      await rollBroken(store, { broken: { image: missing }, back }, "PodImagePull");
-      // The program starts, but is no replica.
-      await rollBroken(store, { broken: { image: imageText(operatorImage) }, back }, "MembersNotReady");
-    }),
-  );
-
-  scenario("recovers when its pods could not be placed, created or kept running", () =>
-    withStore("pods-refused", async (store) => {
-      const on = (nodeSelector: object | null) => ({ scheduling: { nodeSelector } });
-      await rollBroken(store, { broken: on({ disk: "none" }), back: on(null) }, "PodUnschedulable");
-      await refusePods(store);
-      await starveAll(store);
-    }),
-  );
-
-  scenario("is scaled by joint consensus without a failed request", () =>
-    withStore("scaling", async (store) => {
-      await scaleThrough(store, [5, 3, 1, 3], 5);
-      await editMidway(store);
-      await expectSettled(store, { replicas: 3, keptClaims: [3, 4] });
-    }),
-  );
-
-  scenario(
-    "survives the loss of its pods, and replaces members that lost their disk, while certificates end after minutes",
-    () =>
-      withStore("pods", async (store) => {
-        await withShortCertificates(store, async () => {
-          await deleteEachPod(store);
-          await deletePodAndClaim(store, "follower");
-          await deletePodAndClaim(store, "leader");
-        });
-        await expectSettled(store, { replicas: 3 });
-        await deleteWithClaims(store);
-      }),
-  );
-
-  scenario(
-    "changes over to TLS, refuses pods without rights, and opens again, without a failed request",
-    () => {
-      const spec = { tls: { members: "Disabled" } } as const;
-      return withStore("tls", (store) => closeAndOpen(store, safeNode), undefined, spec);
-    },
-  );
-
   it("rolls out new resources and the image of this version", () =>
     lastUse(upgraded, async () => {
       if (cluster.environment.all) await keepImageAfterMistake(upgraded);
@@ -153,29 +97,70 @@ describe.concurrent("a store under load", { timeout: 20 * minutes }, () => {
       await rollThrough(upgraded, "a new image", { image: imageText(cluster.environment.replicaImage) });
     }));
 
-  scenario("allows drains that it can bear, at each size", () =>
-    withStore("drains", async (store) => {
-      await drainAt(store, 3, 3);
-      await drainAt(store, 5, 5);
-      await drainAt(store, 2, 5);
-      await drainAt(store, 1, 5);
-    }),
-  );
-
-  scenario("is backed up, is lost with its namespace, and begins again in another one", async () => {
-    await release.ensureCurrent();
-    await surviveLossOfNamespace(cluster);
-  });
-
-  scenario("is adopted by a new resource, and deleted with its namespace", () =>
-    withStore("lifecycle", async (store) => {
-      await recreateOnOldVolumes(store);
-      await deleteNamespace(store);
-    }),
-  );
-
   // The first ones take the longest.
-  sampleTests(1, scenarios);
+  sampleTests(1, {
+    "loses one pod to a template that can't start, and recovers when it is corrected": () =>
+      withStore("templates", async (store) => {
+        await refuseTemplate(store);
+        const { operatorImage, replicaImage } = cluster.environment;
+        const missing = imageText({ ...replicaImage, tag: "there-is-no-such-tag" });
+        const back = { image: null };
+        await rollBroken(store, { broken: { image: missing }, back }, "PodImagePull");
+        // The program starts, but is no replica.
+        await rollBroken(store, { broken: { image: imageText(operatorImage) }, back }, "MembersNotReady");
+      }),
+
+    "recovers when its pods could not be placed, created or kept running": () =>
+      withStore("pods-refused", async (store) => {
+        const on = (nodeSelector: object | null) => ({ scheduling: { nodeSelector } });
+        await rollBroken(store, { broken: on({ disk: "none" }), back: on(null) }, "PodUnschedulable");
+        await refusePods(store);
+        await starveAll(store);
+      }),
+
+    "is scaled by joint consensus without a failed request": () =>
+      withStore("scaling", async (store) => {
+        await scaleThrough(store, [5, 3, 1, 3], 5);
+        await editMidway(store);
+        await expectSettled(store, { replicas: 3, keptClaims: [3, 4] });
+      }),
+
+    "survives the loss of its pods, and replaces members that lost their disk, while certificates end after minutes":
+      () =>
+        withStore("pods", async (store) => {
+          await withShortCertificates(store, async () => {
+            await deleteEachPod(store);
+            await deletePodAndClaim(store, "follower");
+            await deletePodAndClaim(store, "leader");
+          });
+          await expectSettled(store, { replicas: 3 });
+          await deleteWithClaims(store);
+        }),
+
+    "changes over to TLS, refuses pods without rights, and opens again, without a failed request": () => {
+      const spec = { tls: { members: "Disabled" } } as const;
+      return withStore("tls", (store) => closeAndOpen(store, safeNode), undefined, spec);
+    },
+
+    "allows drains that it can bear, at each size": () =>
+      withStore("drains", async (store) => {
+        await drainAt(store, 3, 3);
+        await drainAt(store, 5, 5);
+        await drainAt(store, 2, 5);
+        await drainAt(store, 1, 5);
+      }),
+
+    "is backed up, is lost with its namespace, and begins again in another one": async () => {
+      await release.ensureCurrent();
+      await surviveLossOfNamespace(cluster);
+    },
+
+    "is adopted by a new resource, and deleted with its namespace": () =>
+      withStore("lifecycle", async (store) => {
+        await recreateOnOldVolumes(store);
+        await deleteNamespace(store);
+      }),
+  });
 });
 
 // With `--all` only.
