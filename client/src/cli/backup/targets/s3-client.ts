@@ -20,13 +20,13 @@ const CONNECT_MAX_MS = 10_000;
 
 const kmsMethods = ["aws:kms", "aws:kms:dsse"] as const;
 
-const keyFields = ["accessKeyId", "secretAccessKey", "sessionToken"] as const;
-
 const keyVariables = {
   accessKeyId: "AWS_ACCESS_KEY_ID",
   secretAccessKey: "AWS_SECRET_ACCESS_KEY",
   sessionToken: "AWS_SESSION_TOKEN",
 } as const;
+
+const keyFields = Object.keys(keyVariables) as (keyof typeof keyVariables)[];
 
 /** The server has accepted the keys of a request that it answers with one of these. */
 const missingCodes = ["NoSuchBucket", "NoSuchKey", "NoSuchUpload"];
@@ -177,9 +177,9 @@ function configFrom(
 }
 
 function keysFrom(read: ReadVariable) {
-  const accessKeyId = read("AWS_ACCESS_KEY_ID");
-  const secretAccessKey = read("AWS_SECRET_ACCESS_KEY");
-  const sessionToken = read("AWS_SESSION_TOKEN");
+  const accessKeyId = read(keyVariables.accessKeyId);
+  const secretAccessKey = read(keyVariables.secretAccessKey);
+  const sessionToken = read(keyVariables.sessionToken);
   if (accessKeyId === undefined || secretAccessKey === undefined) return undefined;
   return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
 }
