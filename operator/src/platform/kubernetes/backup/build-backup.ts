@@ -91,7 +91,7 @@ export function buildBackupDeployment(
     metadata: metadata(store),
     spec: {
       replicas: 1,
-      // Ends a `kubectl rollout pause`, during which the pod would keep its earlier place and `--keep`.
+      // Ends a `kubectl rollout pause`, during which the pod would keep the previous backup destination and `--keep`.
       paused: false,
       revisionHistoryLimit: 1,
       // `Recreate` waits until all old pods have ended. A pod on a lost node never ends, so backups would stop.

@@ -144,7 +144,7 @@ it("kubectl enters the container for backups, also if a sidecar is injected befo
   expect(metadata!.annotations!["kubectl.kubernetes.io/default-container"]).toBe(spec!.containers[0]!.name);
 });
 
-it("ends a kubectl rollout pause, which would keep the pod at an earlier place of backups", () => {
+it("ends a kubectl rollout pause, during which the pod would keep the previous backup destination", () => {
   const store = storeFrom({ ...resource, spec: { backup } });
   const { template } = buildPodTemplate(store, "rstore-replica:1");
   expect(buildBackupDeployment(store, store.spec.backup!, template).spec!.paused).toBe(false);
