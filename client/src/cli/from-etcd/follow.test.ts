@@ -43,8 +43,19 @@ const refusedConnection = new ConnectError("connect ECONNREFUSED", Code.Unavaila
 const putAt = (revision: bigint): object => changeAt(revision, Event_EventType.PUT);
 
 function changeAt(revision: bigint, type: Event_EventType): object {
-  const kv = { key: Buffer.from("k"), value: Buffer.from("v"), lease: 0n, modRevision: revision };
-  return { header: { revision }, events: [{ type, kv }] };
+  return { header: { revision }, events: [eventOf("k", revision, type)] };
+}
+
+function eventOf(key: string, modRevision: bigint, type = Event_EventType.PUT): object {
+  return { type, kv: { key: Buffer.from(key), value: Buffer.from("v"), lease: 0n, modRevision } };
+}
+
+/** The keys in the order in which a follower writes them, from revision 2 up to `revision`. */
+async function keysWritten(range: EtcdRange, revision: bigint): Promise<string[]> {
+  const keys: string[] = [];
+  const window = new PutWindow<Change>(async ({ key }) => void keys.push(Buffer.from(key).toString()));
+  await runUntil(new Follower(range, window, 2n), revision);
+  return keys;
 }
 
 function followerOf(range: EtcdRange, revision: bigint, put = async (): Promise<void> => {}): Follower {
@@ -90,6 +101,31 @@ test("a follower skips to the newest value of a key that changes faster than rst
   });
   await runUntil(new Follower(range, window, 2n), 100n);
   expect(written).toEqual([3n, 4n, 100n]);
+});
+
+test("a follower writes all keys of a revision that etcd splits into two messages", async () => {
+  const header = { revision: 3n };
+  const range = etcdWith(async function* () {
+    yield { header, events: [eventOf("a", 3n)], fragment: true };
+    yield { header, events: [eventOf("b", 3n)] };
+  });
+  expect(await keysWritten(range, 3n)).toEqual(["a", "b"]);
+});
+
+test("a follower goes on after a message whose header is ahead of its changes", async () => {
+  const header = { revision: 4n };
+  const range = etcdWith(async function* () {
+    yield { header, events: [eventOf("a", 3n)] };
+    yield { header, events: [eventOf("b", 4n)] };
+  });
+  expect(await keysWritten(range, 4n)).toEqual(["a", "b"]);
+});
+
+test("a follower writes the keys of one message in the order of their last changes", async () => {
+  const range = etcdWith(async function* () {
+    yield { header: { revision: 5n }, events: [eventOf("a", 3n), eventOf("b", 4n), eventOf("a", 5n)] };
+  });
+  expect(await keysWritten(range, 5n)).toEqual(["b", "a"]);
 });
 
 test("a follower says why etcd does not answer, until it answers again", async () => {

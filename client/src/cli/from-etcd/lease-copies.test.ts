@@ -28,9 +28,10 @@ test("a lease exists in its last second, for which etcd reports a TTL of 0", asy
 });
 
 test.each([
-  ["is revoked if its original has ended", false, 1],
-  ["stays if its original has ended, and was granted again", true, 0],
-])("a copy without keys %s", async (_, isGrantedAgain, revokes) => {
+  ["is revoked if it has no keys", [], false, 1],
+  ["stays if it has keys", [Buffer.from("k")], false, 0],
+  ["stays if the original was granted again", [], true, 0],
+])("a copy whose original has ended %s", async (_, keys, isGrantedAgain, revokes) => {
   const call = vi
     .fn()
     .mockResolvedValueOnce(alive)
@@ -39,7 +40,7 @@ test.each([
   const revoke = vi.fn();
   const rstore = {
     keepAlive: async () => 10n,
-    get: async () => ({ keys: [] }),
+    get: async () => ({ keys }),
     revoke,
   } as unknown as LeaseCalls;
   const leases = new LeaseCopies({ call } as unknown as EtcdClient, rstore, { isSameStore: false });
