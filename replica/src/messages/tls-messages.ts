@@ -31,12 +31,12 @@ export const tlsMessages = defineMessages({
     fields: {
       port: "whom the port serves: clients, members or metrics",
       from: "address of the caller",
-      why: "the reason, or the alert that the caller sent",
+      why: "the reason, or the alert that the caller sent. A refused certificate follows with its subject, issuer and expiry date, which are not verified",
     },
     repeats: { everyMs: HALF_A_MINUTE_MS, by: ["port", "why"] },
     meaning:
       "The caller does not trust the replica's certificate, has a certificate of a foreign authority, or speaks no TLS to a port that requires it. The port for members also refuses certificates of clients, and a member whose certificate is not valid for its address.",
     action:
-      "`unknown ca`: give the caller the file of the authority. For a certificate of the caller: have it issued by an authority in --client-tls-ca-file, or in --peer-tls-ca-file for a member or an administrator. Refusals of the operator are expected while a store has `ChangingAuthority`: it tries its new certificate until every replica accepts it.",
+      "`unknown ca`, or `bad certificate` from a program in Go: the caller refuses the replica's certificate. Give it the file of the authority, and a URL with a host of that certificate. For a certificate of the caller: have it issued by an authority in --client-tls-ca-file, or in --peer-tls-ca-file for a member or an administrator. Refusals of the operator are expected while a store has `ChangingAuthority`: it tries its new certificate until every replica accepts it.",
   },
 });

@@ -4,12 +4,14 @@ import { writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { type ConnectionOptions, connect } from "node:tls";
+import { createAuthority, issueCertificate } from "@rstore/proto/certificates/issue";
 import {
   createTestAuthority,
   opensslAuthority,
   type TestAuthority,
 } from "@rstore/proto/testing/test-authority";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { ReplicaEvents } from "../events.ts";
 import type { CertificateFiles } from "./certificate.ts";
 import { ServerCertificate } from "./server-certificate.ts";
 import { TlsAcceptor } from "./tls-acceptor.ts";
@@ -20,11 +22,12 @@ beforeAll(async () => {
 });
 afterAll(() => authority.close());
 
-/** Returns a port that sends `served` or the refusal. */
-async function listen(files: CertificateFiles): Promise<number> {
+/** Returns a port that sends `served` or the refusal, and logs to `lines`. */
+async function listen(files: CertificateFiles, lines: string[] = []): Promise<number> {
   const certificate = await ServerCertificate.open({ files, port: "clients" });
   onTestFinished(() => certificate.close());
-  const acceptor = new TlsAcceptor({ certificate, isRequired: true, protocols: ["h2"] });
+  const log = new ReplicaEvents({ level: "info", write: (_level, _fields, line) => lines.push(line) });
+  const acceptor = new TlsAcceptor({ certificate, isRequired: true, protocols: ["h2"], log });
   const server = createServer((socket) =>
     acceptor.accept(socket, (secured, refusal) => secured.end(refusal ?? "served")),
   ).listen(0, "127.0.0.1");
@@ -56,6 +59,32 @@ it.each(["TLSv1.2", "TLSv1.3"] as const)(
     });
   },
 );
+
+it("logs each refused certificate once, with its subject, issuer and end", async () => {
+  const lines: string[] = [];
+  const port = await listen({ ...(await authority.issue("server")), caFile: authority.caFile }, lines);
+  const times = { startsMs: Date.UTC(2020, 0), endsMs: Date.UTC(2021, 0) };
+  const alice = await authority.issue("alice", times);
+  const bob = await authority.issue("bob", times);
+  for (const { cert, key } of [alice, alice, bob]) await call(port, { cert, key });
+  expect(lines.map((line) => line.replace(/.*accepted: /, ""))).toEqual([
+    'CERT_HAS_EXPIRED (subject "CN=alice", issuer "CN=test authority", expiry date 2021-01-01T00:00:00.000Z)',
+    'CERT_HAS_EXPIRED (subject "CN=bob", issuer "CN=test authority", expiry date 2021-01-01T00:00:00.000Z)',
+  ]);
+});
+
+it.each([
+  ["long", `a\n${"b".repeat(5000)}`, /subject "CN=a\\+0Ab{150,200}…", issuer "CN=test authority"/],
+  ["empty", "", /subject "(CN=)?", issuer/],
+])("logs a refused certificate with a %s name in one short line", async (_, name, shown) => {
+  const lines: string[] = [];
+  const port = await listen({ ...(await authority.issue("server")), caFile: authority.caFile }, lines);
+  const times = { startsMs: Date.UTC(2020, 0), endsMs: Date.UTC(2021, 0) };
+  const issuer = await createAuthority("test authority", times);
+  const { cert, key } = await issueCertificate(issuer, { name, hosts: ["localhost"], ...times });
+  await call(port, { cert, key });
+  expect(lines).toEqual([expect.stringMatching(shown)]);
+});
 
 it("resumes sessions at a port that asks for no certificates", async () => {
   const port = await listen({ ...(await authority.issue("server")), caFile: undefined });

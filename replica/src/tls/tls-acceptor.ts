@@ -9,10 +9,14 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { certificateRefused, isWithoutIssuer } from "@rstore/proto/words/connection-failure";
+import { shortened } from "@rstore/proto/words/shortened";
 import type { Logger } from "../log.ts";
 import type { Certificate } from "./certificate.ts";
 import { CLIENT_AUTHENTICATION, wrongUsageText } from "./key-usage.ts";
 import type { ServerCertificate } from "./server-certificate.ts";
+
+/** Callers choose the names in their certificates. */
+const NAME_MAX_CHARACTERS = 200;
 
 export interface TlsAcceptorOptions {
   readonly certificate: ServerCertificate;
@@ -91,19 +95,34 @@ export class TlsAcceptor {
       socket.destroy();
       return;
     }
-    const refusal = this.#judge(socket);
-    if (refusal !== undefined) this.refused(socket, refusal.why);
+    const certificate = socket.getPeerX509Certificate();
+    const refusal = this.#judge(socket, certificate);
+    if (refusal !== undefined) {
+      this.refused(socket, certificate ? `${refusal.why} (${certificateText(certificate)})` : refusal.why);
+    }
     secured(socket, refusal?.message);
   }
 
-  #judge(socket: TLSSocket): CallerRefusal | undefined {
-    const certificate = socket.getPeerX509Certificate();
+  #judge(socket: TLSSocket, certificate: X509Certificate | undefined): CallerRefusal | undefined {
     if (socket.authorized || certificate === undefined) return this.#options.judge?.(certificate);
     const code = String(socket.authorizationError);
     const why = `its certificate is not accepted: ${code}`;
     return { why, message: `${certificateRefused}: ${flawText(code, certificate)}` };
   }
 }
+
+/** What a refused certificate claims. Nothing of it is verified. */
+function certificateText({ subject, issuer, validToDate }: X509Certificate): string {
+  return `subject ${nameText(subject)}, issuer ${nameText(issuer)}, expiry date ${validToDate.toJSON()}`;
+}
+
+/** Node.js gives undefined for an empty name, and separates the parts of others by line breaks. */
+function nameText(name = ""): string {
+  return JSON.stringify(shortened(name.replaceAll("\n", ", "), NAME_MAX_CHARACTERS));
+}
+
+/** The result of {@link cipherSuites}, which depends only on the options of the process. */
+let chosenSuites: string | undefined;
 
 /** The defaults of Node.js include the key exchange by RSA. With it, a stolen key decrypts recorded connections. */
 function cipherSuites(): string {
@@ -118,7 +137,8 @@ function cipherSuites(): string {
 }
 
 function contextOf({ cert, key, ca }: Certificate): SecureContextOptions {
-  const options = { cert, key, ca, ciphers: cipherSuites() };
+  chosenSuites ??= cipherSuites();
+  const options = { cert, key, ca, ciphers: chosenSuites };
   // OpenSSL does not check a caller's certificate again when it resumes a session, so an expired one would stay in use.
   // Without tickets no session is resumed, because this server keeps none.
   return ca === undefined ? options : { ...options, secureOptions: constants.SSL_OP_NO_TICKET };
