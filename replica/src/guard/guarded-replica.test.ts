@@ -35,13 +35,13 @@ function follower(applied: readonly AccessChange[], later: readonly AccessChange
     read,
     watch: () => ({ add() {} }),
   } as unknown as Replica;
-  const audit = { record: vi.fn(), login() {} };
+  const audit = { record: vi.fn(), login: vi.fn() };
   const guarded = new GuardedReplica(replica, new Identities(replica), audit as unknown as Audit);
   const watchAs = (certificateName: string | undefined, targets = [target]) => {
     const requests = [{ credentials: { certificateName } } as RequestContext];
     return guarded.watch({ targets, progressIntervalMs: undefined, needsLeader: false }, { requests });
   };
-  return { apply, read, audit, watchAs };
+  return { apply, read, audit, guarded, watchAs };
 }
 
 const lagging: [string, string | undefined, AccessChange[], AccessChange[]][] = [
@@ -103,6 +103,27 @@ test("the audit log names a user who was added after the stream was opened", asy
   await stream.awaitRights!(range);
   stream.add(target);
   expect(audit.record.mock.calls).toMatchObject([[{ caller: { user: "ann" } }, { type: "read" }, "ok"]]);
+});
+
+test.each([
+  ["a certificate of no user", { certificateName: "bob" }, "bob", "permission-denied"],
+  [
+    "a wrong password",
+    { certificateName: "ann", password: { user: "root", password: "x" } },
+    "root",
+    "unauthenticated",
+  ],
+  [
+    "an invalid token beside a certificate",
+    { certificateName: "ann", token: "x" },
+    undefined,
+    "unauthenticated",
+  ],
+])("the audit log has the name that was tried with %s", async (_, credentials, name, answer) => {
+  const { audit, guarded } = follower([addAnn], []);
+  const request = { credentials } as RequestContext;
+  await expect(guarded.permitUser({ requests: [request] })).rejects.toMatchObject({ reason: answer });
+  expect(audit.login.mock.calls).toEqual([[request, name, answer]]);
 });
 
 test("a member that has caught up answers a forbidden watch with permission-denied", async () => {

@@ -78,7 +78,11 @@ export class GuardedReplica implements ReplicaApi {
     try {
       return await this.#callerOf(requests);
     } catch (thrown) {
-      if (thrown instanceof ReplicaError) this.#audit?.login(requests?.[0], undefined, thrown.reason);
+      if (thrown instanceof ReplicaError) {
+        const [request] = requests ?? [];
+        const name = thrown.detail.unknownUser ?? request?.credentials?.password?.user;
+        this.#audit?.login(request, name, thrown.reason);
+      }
       throw thrown;
     }
   }

@@ -7,7 +7,7 @@ export const auditMessages = defineMessages({
     text: "{user} {action} {answer}: {keys}",
     fields: {
       request: "id of the request; metrics: to the metrics port",
-      user: "the user; unknown without access control, and if nobody could be identified",
+      user: "the user. For a failed login, the name that came with the password or in a valid certificate or token. Otherwise unknown, as without access control",
       from: "the IP address of the caller; behind a proxy, that of the proxy",
       action: "the operation, such as put or read, or login",
       keys: "what it needs to read and write: keys, ranges and leases. With `--audit-log hashes`, hashes of the keys. For users and roles, what it shows or changes",

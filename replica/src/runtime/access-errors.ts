@@ -86,7 +86,7 @@ export function userUnknown(name: string): ReplicaError {
   const message = `there is no user ${JSON.stringify(name)}: ${advice}`;
   return new ReplicaError("permission-denied", message, {
     outcome: "not-applied",
-    detail: { subject: "user" },
+    detail: { subject: "user", unknownUser: name },
   });
 }
 

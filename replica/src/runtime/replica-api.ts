@@ -29,6 +29,8 @@ export interface ReplicaErrorDetail {
   readonly leaderPeerUrl?: string;
   /** The limit or field that caused the error. */
   readonly subject?: string;
+  /** The name in a valid certificate or token that belongs to no user. For the audit log. */
+  readonly unknownUser?: string;
   readonly limit?: number;
   readonly revision?: bigint;
   readonly index?: bigint;
