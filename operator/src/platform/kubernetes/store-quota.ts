@@ -1,4 +1,5 @@
 import { bytesOf } from "../../api/v1alpha1/quantity.ts";
+import { quantityRanges } from "../../api/v1alpha1/spec-schema.ts";
 import type { V1PodTemplateSpec } from "../../kube/objects.ts";
 import { quotaBytes, quotaVariable } from "./pod-template.ts";
 import type { StoreObjects } from "./read-store-objects.ts";
@@ -7,6 +8,7 @@ import { volumesInUse } from "./volume-growth.ts";
 
 /** With this part of the volume, there is room for a second copy of the store, the log and the reserve. */
 const DEFAULT_PART = 0.4;
+const QUOTA_MIN_BYTES = bytesOf(quantityRanges["limits.storeQuota"].least);
 
 type ObjectsWithQuota = Pick<StoreObjects, "pods" | "claims" | "statefulSet">;
 
@@ -31,7 +33,7 @@ function withDefaultQuota(store: Store, { claims }: ObjectsWithQuota, current: n
   const highest = quotaBytes(store.spec);
   const isNew = current === 0 && claims.size === 0 && restoreFrom === undefined;
   const kept = isNew ? 0 : Math.min(current || highest, highest);
-  return withQuota(store, Math.max(kept, Math.floor(bytesOf(storage.size) * DEFAULT_PART)));
+  return withQuota(store, Math.max(kept, QUOTA_MIN_BYTES, Math.floor(bytesOf(storage.size) * DEFAULT_PART)));
 }
 
 function withQuota(store: Store, bytes: number): Store {

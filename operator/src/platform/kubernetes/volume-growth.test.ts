@@ -199,6 +199,10 @@ describe("the quota of a store with growing volumes", () => {
 
   it("has its wanted value before there are volumes", () => expect(quotaWith(larger)).toBe(8));
 
+  it("is at least 1Mi, below which replicas don't start", () => {
+    expect(quotaWith({ storage: { size: "2Mi" } })).toBe(1 / 1024);
+  });
+
   it("leaves room for a snapshot beside the store, also later", () => {
     const first = withRoomForQuota(before, observe());
     expect(quotaBytes(first.spec) / gibibyte).toBe(4);
