@@ -19,6 +19,7 @@ import { statusFrom } from "../status/status.ts";
 import { keepFinalizer } from "./finalizer.ts";
 import { HiddenFieldsError, isWholeSpec } from "./hidden-fields.ts";
 import { ignoredOriginsEvent } from "./ignored-origins.ts";
+import { ignoredTracingEvent } from "./ignored-tracing.ts";
 import { logConditions } from "./log-conditions.ts";
 import { type Observed, observeStore } from "./observe-store.ts";
 import { reachedEvents } from "./reached-events.ts";
@@ -178,8 +179,11 @@ export class Reconciler {
     logConditions(this.#parts.log, nameOf(store), before, status.current);
     for (const event of reachedEvents(before, status.current, input.now)) void context.event(event);
     if (status.current.observedGeneration === before.observedGeneration) return;
-    const warning = ignoredOriginsEvent(store.spec.allowedOrigins);
-    if (warning !== undefined) void context.event(warning);
+    const warnings = [
+      ignoredOriginsEvent(store.spec.allowedOrigins),
+      ignoredTracingEvent(store.spec.tracing),
+    ];
+    for (const warning of warnings) if (warning !== undefined) void context.event(warning);
   }
 
   #nextStatus(planned: Plan, observed: Observed): StatusChange {

@@ -48,6 +48,7 @@ ${table(rowsOf(status, ""))}
 The operator reports each step that it takes as an Event; the note says why. Repeated Events are counted in one, and only a
 few are sent each minute. A problem is reported as a Warning with the reason of its [condition](conditions.md).
 The Warning \`OriginsIgnored\` has no condition: for a new or edited spec, it names the \`allowedOrigins\` that match no page.
+Nor has \`TracingIgnored\`: it says that \`tracing.endpoint\` is no URL, and that the store runs without traces.
 Nor has \`VariablesLost\`: it names the [added variables](settings.md#settings-without-a-field-on-kubernetes) that a change of \`spec.storage.size\` has removed.
 The Warning \`NewAuthority\` says that the \`ca.crt\` for clients has [another authority](../guide/security.md#on-kubernetes) than before.
 

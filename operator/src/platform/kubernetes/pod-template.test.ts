@@ -278,3 +278,12 @@ it("a replica has the name that the operator expects in its slot, or it would co
   expect(told("RSTORE_PEER_ADVERTISE")?.value?.replace("$(RSTORE_NAME)", "demo-2")).toBe(expected.peerUrl);
   expect(expected.name).toBe("demo-2");
 });
+
+it.each([
+  "http://collector:4318:v1/traces",
+  "http://collector:43180000",
+  "http://<collector>",
+  "http://:4318",
+])("the tracing endpoint %s, with which no replica would start, does not reach the pods", (endpoint) => {
+  expect(build({ tracing: { endpoint, sampleRatio: 1 } })).toEqual(build({}));
+});

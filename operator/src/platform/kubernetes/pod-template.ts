@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { bytesOf, isQuantity, numberOf } from "../../api/v1alpha1/quantity.ts";
 import type { V1Container, V1EnvVar, V1PodTemplateSpec } from "../../kube/objects.ts";
 import { originsSetting } from "../origins-setting.ts";
+import { tracingSetting } from "../tracing-setting.ts";
 import {
   memberUrls,
   names,
@@ -224,7 +225,8 @@ function environment(store: Store): V1EnvVar[] {
 type Settings = Readonly<Record<string, string | number | undefined>>;
 
 function settingsOf(spec: Store["spec"]): Settings {
-  const { raft, limits, compaction, storage, logLevel, auditLog, tracing, clusterVersionMax } = spec;
+  const { raft, limits, compaction, storage, logLevel, auditLog, clusterVersionMax } = spec;
+  const tracing = tracingSetting(spec.tracing);
   return {
     RSTORE_CLUSTER_VERSION_MAX: clusterVersionMax,
     RSTORE_HEARTBEAT_INTERVAL_MS: Math.round(raft.heartbeatIntervalSeconds * 1000),
