@@ -75,6 +75,41 @@ test("verify and restore name both histories if a full copy of one lies within a
   await expect(restoredParts(target)).rejects.toThrow(new RegExp(`${advice}$`));
 });
 
+test.each([
+  ["another history", 800, true],
+  ["the same history", 400, false],
+])("verify compares an older increment with a full copy within it that has %s", async (_, notedMs, warns) => {
+  const { folder, target } = await targetWithCopy();
+  await writeBackup(target, { afterRevision: 10, revision: 20 }, [
+    [5, 200],
+    [10, 400],
+  ]);
+  await writeBackup(target, { afterRevision: 0, revision: 15, timeMs: 900 }, [[10, notedMs]]);
+  await writeBackup(target, { afterRevision: 0, revision: 30, timeMs: 950 });
+  const [, copy, increment] = (await target.list()).map(({ name }) => name);
+  const warning = `^warning: ${increment} does not continue ${copy}: .* is not affected.* add --revision 20 --without ${copy}\n$`;
+  expect(await runCli(["backup", "verify", folder])).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("at revision 30"),
+    stderr: warns ? expect.stringMatching(warning) : "",
+  });
+});
+
+test.each(increments)(
+  "verify compares two older increments, of which the second has %s",
+  async (_, notes, continues) => {
+    const { folder, target } = emptyTarget();
+    await writeBackup(target, { afterRevision: 0, revision: 3 });
+    await writeBackup(target, { afterRevision: 3, revision: 10 }, [[5, 200]]);
+    await writeBackup(target, { afterRevision: 10, revision: 20 }, notes);
+    await writeBackup(target, { afterRevision: 0, revision: 30 });
+    expect(await runCli(["backup", "verify", folder])).toMatchObject({
+      code: 0,
+      stderr: continues ? "" : expect.stringContaining("different histories"),
+    });
+  },
+);
+
 /** Runs `--incremental` at a store that has revision 40 and these notes. */
 async function backUp(folder: string, pairs: Notes) {
   const notes = pairs.map(([revision, timeMs]): BackupTime => ({ revision, timeMs }));

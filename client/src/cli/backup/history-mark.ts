@@ -72,9 +72,8 @@ export class HistoryCheck {
   #earlier: MarkedEntry | undefined;
 
   /** An empty history for the next backup, which the caller fills and passes to `add`. */
-  historyFor({ afterRevision }: BackupEntry): BackupHistory {
-    const reached = this.#earlier?.revision ?? 0;
-    return new BackupHistory(afterRevision < reached ? new Overlap(afterRevision, reached) : undefined);
+  historyFor(entry: BackupEntry): BackupHistory {
+    return historyAfter(this.#earlier, entry);
   }
 
   /** Throws an OtherHistoryError if a restore would mix two histories. */
@@ -82,17 +81,65 @@ export class HistoryCheck {
     const earlier = this.#earlier;
     this.#earlier = { ...entry, mark: history.markOf(entry.revision) };
     if (earlier === undefined || !history.contradicts(earlier)) return;
-    throw new OtherHistoryError(
-      `${entry.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk. ${waysToRestore(earlier, entry)}`,
-    );
+    throw new OtherHistoryError(`${conflictText(earlier, entry)}. ${waysToRestore(earlier, entry)}`);
   }
+}
+
+/**
+ * Compares the backups that only a restore of an older state reads. They must come in the order of their revisions. It keeps
+ * only two marks, because there may be hundreds of thousands of backups.
+ */
+export class OlderHistoryCheck {
+  #copy: MarkedEntry | undefined;
+  #previous: MarkedEntry | undefined;
+  /** Describes the first two backups with different histories. */
+  warning: string | undefined;
+
+  /** An empty history for the next backup, which the caller fills and passes to `add`. */
+  historyFor(entry: BackupEntry): BackupHistory {
+    return historyAfter(this.#before(entry), entry);
+  }
+
+  add(entry: BackupEntry, history: BackupHistory): void {
+    const earlier = this.#before(entry);
+    if (earlier && history.contradicts(earlier)) this.warning ??= olderWarning(earlier, entry);
+    this.#previous = { ...entry, mark: history.markOf(entry.revision) };
+    if (entry.afterRevision === 0) this.#copy = this.#previous;
+  }
+
+  /** The backup that a restore would read before this one. A restore prefers the last full copy. */
+  #before({ afterRevision, revision }: BackupEntry): MarkedEntry | undefined {
+    if (afterRevision === 0) return undefined;
+    const copy = this.#copy;
+    if (copy && afterRevision <= copy.revision && copy.revision < revision) return copy;
+    return this.#previous?.revision === afterRevision ? this.#previous : undefined;
+  }
+}
+
+function historyAfter(earlier: BackupEntry | undefined, { afterRevision }: BackupEntry): BackupHistory {
+  const reached = earlier?.revision ?? 0;
+  return new BackupHistory(afterRevision < reached ? new Overlap(afterRevision, reached) : undefined);
+}
+
+function conflictText(earlier: BackupEntry, increment: BackupEntry): string {
+  return `${increment.name} does not continue ${earlier.name}: they have different histories of the store, as after a return to a snapshot of its disk`;
 }
 
 /** Names the options that restore each history. The user must choose one. */
 function waysToRestore(earlier: BackupEntry, increment: BackupEntry): string {
   const time = new Date(earlier.timeMs).toISOString();
   const first = `To restore revision ${earlier.revision} of ${time}, add --without ${increment.name}`;
-  const isLaterCopy = earlier.afterRevision === 0 && earlier.timeMs > increment.timeMs;
-  if (!isLaterCopy) return first;
+  if (!isLaterCopy(earlier, increment)) return first;
   return `${first}. To restore the other history from an earlier full copy, add --without ${earlier.name}`;
+}
+
+/** The advice needs `--revision`, because `--without` alone would restore the newest state. */
+function olderWarning(earlier: BackupEntry, increment: BackupEntry): string {
+  const warning = `warning: ${conflictText(earlier, increment)}. A restore of the newest state is not affected`;
+  if (!isLaterCopy(earlier, increment)) return warning;
+  return `${warning}. To restore the increment from an earlier full copy, add --revision ${increment.revision} --without ${earlier.name}`;
+}
+
+function isLaterCopy(entry: BackupEntry, than: BackupEntry): boolean {
+  return entry.afterRevision === 0 && entry.timeMs > than.timeMs;
 }

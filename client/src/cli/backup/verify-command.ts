@@ -7,7 +7,7 @@ import { BackupError } from "./backup-error.ts";
 import { ByteProgress, sizeText } from "./byte-progress.ts";
 import { readEncryptionKey } from "./encryption-key.ts";
 import type { BackupReader } from "./format/backup-reader.ts";
-import { type BackupHistory, HistoryCheck } from "./history-mark.ts";
+import { type BackupHistory, HistoryCheck, OlderHistoryCheck } from "./history-mark.ts";
 import { listEntries } from "./list-entries.ts";
 import { openBackup } from "./open-backup.ts";
 import { backupsOf, CLUSTERS_SHOWN, clustersIn, planRestore, type RestorePlan } from "./plan-restore.ts";
@@ -47,18 +47,20 @@ export async function verifyBackups(
     problems.push(`${plan.gap} in ${target.name}: a restore ends at revision ${plan.revision}`);
   }
   const needed = new Set(plan.files);
-  const check = new HistoryCheck();
+  const newest = new HistoryCheck();
+  const older = new OlderHistoryCheck();
   let leases = 0;
   let bytes = 0;
   // The needed backups come last, in the order of a restore.
   for (const entry of [...entries.filter((entry) => !needed.has(entry)), ...plan.files]) {
     try {
+      const check = needed.has(entry) ? newest : older;
       const history = check.historyFor(entry);
       const found = await verifyBackup(await openBackup(target, entry, key), entry, history, (read) =>
         progress.show(bytes + read),
       );
       if (entry === plan.files.at(-1)) leases = found;
-      if (needed.has(entry)) check.add(entry, history);
+      check.add(entry, history);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       damaged.set(entry, error.message);
@@ -66,6 +68,8 @@ export async function verifyBackups(
     bytes += entry.bytes;
   }
   progress.clear();
+  // Only a warning: the files are intact, and stay until `--keep` deletes them.
+  if (older.warning !== undefined) context.progress(older.warning);
   // `--keep` may have deleted backups since they were listed. That is a problem only if a restore needs them.
   const gone = await deletedAmong([...damaged.keys()], target);
   const skipped = gone.filter((entry) => !needed.has(entry));
