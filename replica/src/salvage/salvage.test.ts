@@ -153,6 +153,13 @@ describe.each([true, false])("with segmentLog %s", (segmentLog) => {
     rmSync(join(disk.directory.path, "store"), { recursive: true });
     expect(await salvaged(disk.directory.path)).toEqual(both);
   });
+
+  test("an incomplete salvage says that the store is missing, and names lost+found", async () => {
+    const path = await withTail();
+    for (const folder of ["store", segmentLog ? "log" : "raft"])
+      rmSync(join(path, folder), { recursive: true });
+    expect((await salvaged(path)).laterWrites).toMatch(/store\/data\.mdb is missing.*lost\+found/);
+  });
 });
 
 test("an entry that a later leader has replaced is not applied, also if its replacement is lost", async () => {

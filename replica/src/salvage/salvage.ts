@@ -71,6 +71,10 @@ async function sendKeys(
   const replayed = usesLog ? fromLog : fromStore;
   const { reader, revision, keys: expectedKeys } = replayed;
   const reasons = [replayed.laterWrites, await skippedJournal(layout.directory)];
+  // A log with all entries needs no store.
+  if (replayed.laterWrites !== undefined && !exists(chooseStore(layout))) {
+    reasons.push("store/data.mdb is missing. After a repair of the file system, look for it in lost+found");
+  }
   const laterWrites = reasons.filter((reason) => reason !== undefined).join(". Also, ");
   await send({ type: "begin", revision, clusterId: formatId(clusterId ?? 0n) });
   for (const keys of listKeys(usesLog ? undefined : store, reader, revision))
