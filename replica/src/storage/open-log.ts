@@ -93,7 +93,8 @@ async function commitState(log: LogMedium, { identity, bounds }: LogState): Prom
 
 /** Throws corruptLog if the directory is not blank (B1, B10). */
 async function refuseLostLog({ layout, machine }: OpenContext, hasSuperblock: boolean): Promise<void> {
-  if (hasSuperblock) throw corrupt("it is empty", undefined, "log/");
+  if (hasSuperblock) throw corrupt("it is missing or empty", undefined, "log/");
   const store = await machine.files.stat(layout.storeFile);
-  if (store && store.sizeBytes > 0) throw corrupt("it is empty, but store/ has data", undefined, "log/");
+  if (store && store.sizeBytes > 0)
+    throw corrupt("it is missing or empty, but store/ has data", undefined, "log/");
 }

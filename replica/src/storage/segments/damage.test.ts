@@ -200,7 +200,7 @@ describe("log/", () => {
 
   it("is never taken for blank when it is missing or empty (B1)", async () => {
     for (const name of segments()) rmSync(inLog(name));
-    await expect(open()).rejects.toThrow("log/ is damaged: it is empty");
+    await expect(open()).rejects.toThrow("log/ is damaged: it is missing or empty");
     rmSync(inLog(), { recursive: true });
     await expect(open()).rejects.toMatchObject({
       reason: "corruptLog",
