@@ -1,3 +1,5 @@
+import { create, toBinary } from "@bufbuild/protobuf";
+import { LoginResponseSchema } from "@rstore/proto/rstore/v1/access";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import { connectAs } from "./login.ts";
@@ -184,4 +186,90 @@ test("a connection that has become silent during a login still reports that it w
   token.resolve("token");
   await opened;
   expect(connection.waitsForLogin).toBe(false);
+});
+
+const failingFunctions: [string, () => Promise<string>][] = [
+  ["throws", () => Promise.reject(new Error("the issuer is down"))],
+  ["hangs", () => new Promise(() => {})],
+];
+
+/** Returns the header `authorization` of a call, or the reason of its error. */
+async function resultOf(connection: ReplicaConnection): Promise<string> {
+  let result = "no result";
+  authorizationOf(connection).then(
+    (authorization) => (result = authorization),
+    (error: AttemptError) => (result = error.reason),
+  );
+  await vi.advanceTimersByTimeAsync(callOptions.timeoutMs);
+  return result;
+}
+
+/** A connection whose function returns `next` from now on, and whose token "old" is due for renewal. */
+async function dueConnection(next: () => Promise<string>) {
+  const token = vi.fn(next).mockResolvedValueOnce("old");
+  const connection = connectionWith(token);
+  const refuse = await openStream(connection);
+  await vi.advanceTimersByTimeAsync(61_000);
+  return { connection, token, refuse };
+}
+
+test.each(failingFunctions)("calls use the previous token while the function %s", async (_, fail) => {
+  const { connection, token } = await dueConnection(fail);
+  expect([await resultOf(connection), await resultOf(connection)]).toEqual(["Bearer old", "Bearer old"]);
+  expect(token).toHaveBeenCalledTimes(2);
+  token.mockResolvedValue("new");
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(await resultOf(connection)).toBe("Bearer new");
+});
+
+test.each(failingFunctions)(
+  "the previous token ends after five minutes if the function %s",
+  async (_, fail) => {
+    const { connection } = await dueConnection(fail);
+    await vi.advanceTimersByTimeAsync(295_000);
+    expect(await resultOf(connection)).toBe("Bearer old");
+    await vi.advanceTimersByTimeAsync(4_000);
+    expect(await resultOf(connection)).not.toBe("Bearer old");
+  },
+);
+
+test("a refused token is not used while the function throws", async () => {
+  const { connection, refuse } = await dueConnection(() => Promise.reject(new Error("the issuer is down")));
+  expect(await resultOf(connection)).toBe("Bearer old");
+  refuse();
+  expect(await resultOf(connection)).toBe("unauthenticated");
+});
+
+test("a function that returns no token ends the use of the previous one", async () => {
+  const { connection, token } = await dueConnection(async () => undefined as unknown as string);
+  expect(await resultOf(connection)).toBe("unauthenticated");
+  token.mockRejectedValue(new Error("logged out"));
+  expect(await resultOf(connection)).toBe("unauthenticated");
+});
+
+test("the result of a slow function replaces the previous token", async () => {
+  const late = Promise.withResolvers<string>();
+  const { connection } = await dueConnection(() => late.promise);
+  expect(await resultOf(connection)).toBe("Bearer old");
+  late.resolve("new");
+  await vi.advanceTimersByTimeAsync(0);
+  expect(await resultOf(connection)).toBe("Bearer new");
+});
+
+test("calls use the previous login while the function for the password throws", async () => {
+  const response = toBinary(
+    LoginResponseSchema,
+    create(LoginResponseSchema, { token: "old", ttlMs: 2_000n }),
+  );
+  const channel: Channel = {
+    call: async (path, _, { authorization }) => (path === "/" ? Buffer.from(`${authorization}`) : response),
+  };
+  const password = vi.fn<() => Promise<string>>().mockRejectedValue(new Error("the vault is down"));
+  const plain = { open: async () => channel } as ReplicaConnection;
+  const auth = { user: "ada", password: password.mockResolvedValueOnce("secret") };
+  const connection = connectAs(auth, () => plain)("http://replica.example", () => {});
+  await connection.open();
+  await vi.advanceTimersByTimeAsync(1_001);
+  expect(await resultOf(connection)).toBe("Bearer old");
+  expect(password).toHaveBeenCalledTimes(2);
 });

@@ -21,6 +21,12 @@ import type { Auth } from "./types.ts";
 
 /** A function that returns tokens is called again after this time, because Kubernetes replaces the mounted file. */
 const tokenMaxAgeMs = 60_000;
+/** How long a login is used past its renewal if the function for the secret fails. Bounded, because a logout may throw, too. */
+const graceMs = 300_000;
+/** How long calls wait for that function if they can use the previous login. The shortest lease has 1.3 s for a renewal. */
+const secretWaitMs = 500;
+/** The delay before a function that has failed is called again, while the previous login is used. */
+const secretRetryMs = 10_000;
 const loginTimeoutMs = 5_000;
 /** Common proxies limit a header to about this size by default. */
 const tokenUsualMaxBytes = 8_000;
@@ -58,6 +64,8 @@ function secretField(value: unknown, field: string): Secret {
 class Logins {
   readonly #auth: Auth;
   #current: Login | undefined;
+  /** The end of the time in which `#current` can be used without a renewal. */
+  #graceEndsMs = 0;
   #race: LoginRace | undefined;
   /** The last refused login. Cleared when a new login is obtained. */
   #refused: Login | undefined;
@@ -75,6 +83,11 @@ class Logins {
       : undefined;
   }
 
+  /** The last login, unless it was refused, its grace period is over, or there is a newer secret. */
+  get usable(): Login | undefined {
+    return this.current ?? (performance.now() < this.#graceEndsMs ? this.#current : undefined);
+  }
+
   get waitsForSecret(): boolean {
     const secret = "token" in this.#auth ? this.#auth.token : this.#auth.password;
     return typeof secret === "function" && this.#race?.waitsForSecret === true;
@@ -85,15 +98,42 @@ class Logins {
     const { current } = this;
     if (current !== undefined) return current;
     if (this.#race === undefined || this.#race.isOver) {
-      this.#race = new LoginRace(logInWith(this.#auth), (login) => {
+      const logIn = logInWith(this.#auth, () => {
+        this.#graceEndsMs = 0;
+      });
+      this.#race = new LoginRace(logIn, (login) => {
         this.#current = login;
+        this.#graceEndsMs = login.renewAtMs + graceMs;
         if (login.authorization === this.#refused?.authorization) this.#unchanged.add(login);
         this.#refused = undefined;
         // After the deadline, calls may already wait for another login, which can be as slow.
         this.#race?.resolve(login);
       });
     }
-    return this.#race.join(connection, channel);
+    const renewed = this.#race.join(connection, channel);
+    return this.usable === undefined ? renewed : this.#renewedOrPrevious(renewed);
+  }
+
+  /** Locks and watches outlast a short outage of the service that the function for the secret calls. */
+  #renewedOrPrevious(renewed: Promise<Login>): Promise<Login> {
+    const { promise, resolve, reject } = Promise.withResolvers<Login>();
+    const usePrevious = (): void => {
+      const previous = this.current ?? this.#postponeRenewal();
+      if (previous !== undefined) resolve(previous);
+    };
+    const timer = setTimeout(usePrevious, secretWaitMs);
+    renewed.then(resolve, (error: unknown) => {
+      usePrevious();
+      reject(error);
+    });
+    return promise.finally(() => clearTimeout(timer));
+  }
+
+  #postponeRenewal(): Login | undefined {
+    const { usable } = this;
+    if (usable === undefined) return undefined;
+    this.#current = { ...usable, renewAtMs: Math.min(performance.now() + secretRetryMs, this.#graceEndsMs) };
+    return this.#current;
   }
 
   /** Discards a login if it caused this error. Returns whether another login may help. */
@@ -108,9 +148,10 @@ class Logins {
   }
 }
 
-async function logInWith(auth: Auth): Promise<LogIn> {
+/** Calls `onSecret` when the function for the secret has returned, whatever its result is. */
+async function logInWith(auth: Auth, onSecret: () => void): Promise<LogIn> {
   if ("token" in auth) {
-    const token = checkedToken(await given(auth.token, "auth.token"));
+    const token = checkedToken(await given(auth.token, "auth.token", onSecret));
     return async () => ({
       authorization: `Bearer ${token}`,
       renewAtMs: performance.now() + tokenMaxAgeMs,
@@ -120,7 +161,7 @@ async function logInWith(auth: Auth): Promise<LogIn> {
     "@rstore/proto/rstore/v1/access"
   );
   const { user } = auth;
-  const password = await given(auth.password, "auth.password");
+  const password = await given(auth.password, "auth.password", onSecret);
   const body = encode(LoginRequestSchema, create(LoginRequestSchema, { user, password }));
   const path = `/${AccessService.typeName}/${AccessService.method.login.name}`;
   return async (channel) => {
@@ -168,9 +209,10 @@ function checkedToken(text: string): string {
 }
 
 /** A token or password, which a function of the application may provide. Nothing was sent if that fails. */
-async function given(secret: Secret, field: string): Promise<string> {
+async function given(secret: Secret, field: string, onSecret: () => void): Promise<string> {
   try {
     const text: unknown = typeof secret === "string" ? secret : await secret();
+    onSecret();
     if (typeof text === "string") return text;
     throw new TypeError(`${field} must return a string, not ${typeof text}`);
   } catch (cause) {
@@ -225,7 +267,8 @@ class IdentifiedConnection implements ReplicaConnection {
     options: RequestOptions,
   ): Promise<Uint8Array> {
     const beganMs = performance.now();
-    const login = this.#logins.current;
+    // The renewal may have become due since the channel was opened. The next call begins it.
+    const login = this.#logins.usable;
     if (login !== undefined) {
       try {
         return await this.#callWith(login, channel, path, body, options);
