@@ -2,7 +2,7 @@ import { anySignal } from "./any-signal.ts";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
-import { type Reason, RstoreError } from "./errors.ts";
+import { type Reason, RstoreError, tokenEndedSubject } from "./errors.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
@@ -63,10 +63,12 @@ export async function* resume<T>(
       // Ends the request when the stream is left, whatever it is waiting for.
       const left = new AbortController();
       let isLagging: boolean;
+      let wasAccepted = false;
       try {
         const accepted = (): void => {
           failures = 0;
           hasBegun = true;
+          wasAccepted = true;
           endpoints.succeeded(endpoint);
           calls.heard();
         };
@@ -90,7 +92,9 @@ export async function* resume<T>(
         // A stream that has already started waits for a free place. A new stream fails with the limit.
         const isFull = !hasBegun && !waitsForPlace && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
-        calls.outages?.attemptFailed(stream, finalError(error));
+        // With a short token, this error can take the place of each progress of an idle watch.
+        if (wasAccepted && error.facts.subject === tokenEndedSubject) calls.outages?.served(stream);
+        else calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());
         if (hasWaited) endpoints.delayedStream(endpoint, performance.now());
         isLagging = lagging.has(error.reason);

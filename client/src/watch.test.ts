@@ -59,6 +59,33 @@ describe("a watch whose stream fails", () => {
   });
 
   test.each([
+    ["no outage if each token ends in place of the first progress", true, []],
+    [
+      "an outage if each token ends before the watch has started",
+      false,
+      [expect.any(RstoreError), undefined],
+    ],
+  ])("reports %s", async (_what, isAccepted, expected) => {
+    const now = performance.now.bind(performance);
+    let attempts = 0;
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 3_000);
+    onTestFinished(() => clock.mockRestore());
+    const fake = await replica({
+      watch: async function* () {
+        const isOver = ++attempts === 5;
+        if (isAccepted || isOver)
+          yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
+        if (isOver) yield { response: { case: "progress", value: { revision: 5n } } };
+        throw wireError(Reason.NOT_READY, Outcome.UNSPECIFIED, { subject: "token ended" });
+      },
+    });
+    const reports: unknown[] = [];
+    using watch = clientOf([fake], { onOutage: (error) => reports.push(error) }).watch({ prefix: "" });
+    await watch.changes().next();
+    expect(reports).toEqual(expected);
+  });
+
+  test.each([
     [20n, true, /waits for revision 20, but \S+ had only reached revision 7/],
     [8n, true, /a majority may be down/],
     [8n, false, /a proxy may buffer/],

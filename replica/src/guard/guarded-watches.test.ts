@@ -100,7 +100,10 @@ test("a stream ends when its caller loses the right to the range of a watch that
 
 test("a stream sends nothing after the end of its caller's token", async () => {
   const { watches } = watching(["a"], { endsMs: Date.now() });
-  await expect(watches.next()).rejects.toThrow("token has ended");
+  await expect(watches.next()).rejects.toMatchObject({
+    message: expect.stringContaining("token has ended"),
+    detail: { subject: "token ended" },
+  });
 });
 
 test.each<[string, AccessChange]>([

@@ -77,7 +77,9 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   /** The caller opens its watches again, and learns which of them it may no longer have. */
   #end(why: string): never {
     this.close();
-    throw new ReplicaError("not-ready", `the caller's ${why}: watch again`);
+    throw new ReplicaError("not-ready", `the caller's ${why}: watch again`, {
+      detail: { subject: "token ended" },
+    });
   }
 
   #check(rules: AccessState): void {
