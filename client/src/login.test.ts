@@ -273,3 +273,13 @@ test("calls use the previous login while the function for the password throws", 
   expect(await resultOf(connection)).toBe("Bearer old");
   expect(password).toHaveBeenCalledTimes(2);
 });
+
+test("a client that was idle for a minute closes its session with its token", async () => {
+  const close = vi.fn<ReplicaConnection["close"]>();
+  const plain = { open: async () => ({}), close } as unknown as ReplicaConnection;
+  const connection = connectAs({ token: "old" }, () => plain)("http://replica.example", () => {});
+  await connection.open();
+  await vi.advanceTimersByTimeAsync(61_000);
+  await connection.close([{ path: "/", body: new Uint8Array(0) }]);
+  expect(close.mock.calls[0]![0]).toMatchObject([{ authorization: "Bearer old" }]);
+});

@@ -325,7 +325,7 @@ class IdentifiedConnection implements ReplicaConnection {
   }
 
   close(last: readonly LastRequest[] = [], cause?: CloseCause): Promise<void> {
-    const authorization = this.#logins.current?.authorization;
+    const authorization = this.#logins.usable?.authorization;
     return this.#connection.close(
       authorization === undefined ? last : last.map((request) => ({ ...request, authorization })),
       cause,
