@@ -2,7 +2,7 @@ import { anySignal } from "./any-signal.ts";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
-import { type Reason, RstoreError, tokenEndedSubject } from "./errors.ts";
+import { accessEndedSubject, type Reason, RstoreError } from "./errors.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
@@ -93,7 +93,7 @@ export async function* resume<T>(
         const isFull = !hasBegun && !waitsForPlace && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
         // With a short token, this error can take the place of each progress of an idle watch.
-        if (wasAccepted && error.facts.subject === tokenEndedSubject) calls.outages?.served(stream);
+        if (wasAccepted && error.facts.subject === accessEndedSubject) calls.outages?.served(stream);
         else calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());
         if (hasWaited) endpoints.delayedStream(endpoint, performance.now());

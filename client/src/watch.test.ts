@@ -76,7 +76,7 @@ describe("a watch whose stream fails", () => {
         if (isAccepted || isOver)
           yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
         if (isOver) yield { response: { case: "progress", value: { revision: 5n } } };
-        throw wireError(Reason.NOT_READY, Outcome.UNSPECIFIED, { subject: "token ended" });
+        throw wireError(Reason.NOT_READY, Outcome.UNSPECIFIED, { subject: "access-ended" });
       },
     });
     const reports: unknown[] = [];

@@ -102,7 +102,7 @@ test("a stream sends nothing after the end of its caller's token", async () => {
   const { watches } = watching(["a"], { endsMs: Date.now() });
   await expect(watches.next()).rejects.toMatchObject({
     message: expect.stringContaining("token has ended"),
-    detail: { subject: "token ended" },
+    detail: { subject: "access-ended" },
   });
 });
 

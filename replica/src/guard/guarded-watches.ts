@@ -78,7 +78,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   #end(why: string): never {
     this.close();
     throw new ReplicaError("not-ready", `the caller's ${why}: watch again`, {
-      detail: { subject: "token ended" },
+      detail: { subject: "access-ended" },
     });
   }
 
