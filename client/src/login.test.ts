@@ -274,12 +274,36 @@ test("calls use the previous login while the function for the password throws", 
   expect(password).toHaveBeenCalledTimes(2);
 });
 
-test("a client that was idle for a minute closes its session with its token", async () => {
+test.each([1, 9])("a client that was idle for %i min closes its session with its token", async (minutes) => {
   const close = vi.fn<ReplicaConnection["close"]>();
   const plain = { open: async () => ({}), close } as unknown as ReplicaConnection;
   const connection = connectAs({ token: "old" }, () => plain)("http://replica.example", () => {});
   await connection.open();
-  await vi.advanceTimersByTimeAsync(61_000);
+  await vi.advanceTimersByTimeAsync(minutes * 61_000);
   await connection.close([{ path: "/", body: new Uint8Array(0) }]);
   expect(close.mock.calls[0]![0]).toMatchObject([{ authorization: "Bearer old" }]);
 });
+
+test("a function that hangs is not blamed while calls use the previous token", async () => {
+  const { connection, refuse } = await dueConnection(() => new Promise(() => {}));
+  expect(await resultOf(connection)).toBe("Bearer old");
+  expect(connection.waitsForSecret).toBe(false);
+  refuse();
+  expect(connection.waitsForSecret).toBe(true);
+});
+
+test.each(failingFunctions)(
+  "calls go without a login for only a minute if the function for the password %s",
+  async (_, fail) => {
+    const accessOff = new AttemptError("access-refused", "access control is off", { applied: "no" });
+    const channel: Channel = {
+      call: async (path) => (path === "/" ? Buffer.from("sent") : Promise.reject(accessOff)),
+    };
+    const plain = { open: async () => channel } as ReplicaConnection;
+    const auth = { user: "ada", password: vi.fn(fail).mockResolvedValueOnce("secret") };
+    const connection = connectAs(auth, () => plain)("http://replica.example", () => {});
+    await connection.open();
+    await vi.advanceTimersByTimeAsync(61_000);
+    expect(await resultOf(connection)).not.toBe("sent");
+  },
+);

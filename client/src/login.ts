@@ -83,12 +83,19 @@ class Logins {
       : undefined;
   }
 
-  /** The last login, unless it was refused, its grace period is over, or there is a newer secret. */
+  /** The last login of any age, unless it was refused. */
+  get last(): Login | undefined {
+    return this.#current;
+  }
+
+  /** The current login, or else the last one during its grace period. A newer secret ends that period. */
   get usable(): Login | undefined {
     return this.current ?? (performance.now() < this.#graceEndsMs ? this.#current : undefined);
   }
 
+  /** False while calls use the previous login: the function does not delay them. */
   get waitsForSecret(): boolean {
+    if (this.current !== undefined) return false;
     const secret = "token" in this.#auth ? this.#auth.token : this.#auth.password;
     return typeof secret === "function" && this.#race?.waitsForSecret === true;
   }
@@ -103,7 +110,8 @@ class Logins {
       });
       this.#race = new LoginRace(logIn, (login) => {
         this.#current = login;
-        this.#graceEndsMs = login.renewAtMs + graceMs;
+        // Access control may have been switched on. Calls without a login would then act as the user of the certificate.
+        this.#graceEndsMs = login.authorization === undefined ? 0 : login.renewAtMs + graceMs;
         if (login.authorization === this.#refused?.authorization) this.#unchanged.add(login);
         this.#refused = undefined;
         // After the deadline, calls may already wait for another login, which can be as slow.
@@ -325,7 +333,7 @@ class IdentifiedConnection implements ReplicaConnection {
   }
 
   close(last: readonly LastRequest[] = [], cause?: CloseCause): Promise<void> {
-    const authorization = this.#logins.usable?.authorization;
+    const authorization = this.#logins.last?.authorization;
     return this.#connection.close(
       authorization === undefined ? last : last.map((request) => ({ ...request, authorization })),
       cause,

@@ -74,7 +74,7 @@ export interface ReplicaConnection {
   readonly ready: Channel | undefined;
   /** Whether the replica is connected, and calls still wait for the login. */
   readonly waitsForLogin?: boolean;
-  /** True while the function in `auth.password` or `auth.token` has been called and has not returned. */
+  /** True while calls need the function in `auth.password` or `auth.token`, and it has not returned. */
   readonly waitsForSecret?: boolean;
   /** Returns a channel that answers. Rejects with an AttemptError. */
   open(): Promise<Channel>;
