@@ -62,8 +62,8 @@ test("the wait for memory does not depend on keys that the caller may not read",
 test("the keys of a lease are listed only if the caller may read each of them", () => {
   const keys = (lease: bigint) => (lease === 1n ? [own.start] : [own.start, foreign.start]);
   const { leases } = readsOfAnn({ leases: { keys } }).reads;
-  expect(leases.keys(1n, undefined, 10)).toEqual([own.start]);
-  expect(() => leases.keys(2n, undefined, 10)).toThrow(denied);
+  expect(leases.keys(1n, new Uint8Array(0), 10)).toEqual([own.start]);
+  expect(() => leases.keys(2n, new Uint8Array(0), 10)).toThrow(denied);
 });
 
 test("a transaction without writes needs the right to read both of its branches", () => {
