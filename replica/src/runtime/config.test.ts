@@ -271,3 +271,8 @@ test.each(["", "\n"])("a key in place of its path is refused and not printed (en
     /^RSTORE_CLIENT_TLS_KEY_FILE: the value is a key or certificate, not the path of a file: write it to a file, and give the path$/,
   );
 });
+
+test("a URL for traces may have backslashes, as in version 0.1.0 and in the operator's check", () => {
+  const { traceEndpoint } = configSchema.parse({ traceEndpoint: "http://collector:4318\\v1\\traces" });
+  expect(traceEndpoint).toBe("http://collector:4318/v1/traces");
+});

@@ -75,9 +75,10 @@ export const peerUrls = z
     "give http URLs, also with TLS, separated by commas, such as http://a.example:4101,http://b.example:4101",
   );
 export const clientUrl = urlOrEmpty(/^https?$/, "give an http or https URL, such as http://a.example:4001");
-export const traceUrl = urlOrEmpty(
-  /^https?$/,
-  "give an http or https URL, such as http://collector:4318/v1/traces",
+/** zod refuses a backslash after the host. Version 0.1.0 took it for a slash, and the operator passes it on. */
+export const traceUrl = z.preprocess(
+  (value) => (typeof value === "string" && value.includes("\\") ? (URL.parse(value)?.href ?? value) : value),
+  urlOrEmpty(/^https?$/, "give an http or https URL, such as http://collector:4318/v1/traces"),
 );
 export const origins = z
   .string()
