@@ -88,3 +88,12 @@ it.each([
   log.record("replica.lines.lost", { lines: 1 });
   expect(disk.text.match(/(?<="msgId":")[^"]+/g) ?? []).toEqual(ids);
 });
+
+it("a name with control characters does not add a line to a log in the text format", () => {
+  const disk = outputOnFullDisk();
+  disk.isFull = false;
+  const fields = { request: "1", from: "::1", action: "login", keys: "no keys", answer: "unauthenticated" };
+  const log = createLogger({ level: "info", format: "text", name: "a" });
+  log.record("audit.request", { ...fields, user: "ada\n\u001b[2Kroot" });
+  expect(disk.text.split("\n")[0]).toContain(String.raw`ada\u000a\u001b[2Kroot login unauthenticated`);
+});

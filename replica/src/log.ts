@@ -40,7 +40,12 @@ export function createLogger(options: LoggerOptions): ReplicaEvents {
   const events: ReplicaEvents = new ReplicaEvents({
     level: options.level,
     ...(options.hasAuditLog && { alwaysWritten: auditTrail }),
-    write: (level, fields, line) => log[level](fields, line),
+    write: (level, fields, line) => log[level](fields, text ? escaped(line) : line),
   });
   return events;
+}
+
+/** Callers choose names and keys. With control characters, they could forge lines of the text format. */
+function escaped(line: string): string {
+  return line.replace(/\p{Cc}/gu, (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

@@ -114,6 +114,12 @@ test.each([
     "unauthenticated",
   ],
   [
+    "a token in place of the name",
+    { password: { user: "secret", password: "" } },
+    undefined,
+    "unauthenticated",
+  ],
+  [
     "an invalid token beside a certificate",
     { certificateName: "ann", token: "x" },
     undefined,

@@ -80,7 +80,9 @@ export class GuardedReplica implements ReplicaApi {
     } catch (thrown) {
       if (thrown instanceof ReplicaError) {
         const [request] = requests ?? [];
-        const name = thrown.detail.unknownUser ?? request?.credentials?.password?.user;
+        const basic = request?.credentials?.password;
+        // Without a password, the name may be a secret, as with `curl -u TOKEN:`.
+        const name = thrown.detail.unknownUser ?? (basic?.password ? basic.user : undefined);
         this.#audit?.login(request, name, thrown.reason);
       }
       throw thrown;
