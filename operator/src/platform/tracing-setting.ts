@@ -11,5 +11,7 @@ export const tracingProblem =
  * The definition checks only the scheme. A stricter one would make stored resources invalid.
  */
 export function tracingSetting(tracing: Tracing): Tracing {
-  return tracing !== undefined && URL.canParse(tracing.endpoint) ? tracing : undefined;
+  const { endpoint = "" } = tracing ?? {};
+  // Kubernetes replaces `$(NAME)` with a variable of the pod, which a webhook may have added.
+  return URL.canParse(endpoint) || endpoint.includes("$(") ? tracing : undefined;
 }

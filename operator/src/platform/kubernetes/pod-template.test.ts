@@ -287,3 +287,8 @@ it.each([
 ])("the tracing endpoint %s, with which no replica would start, does not reach the pods", (endpoint) => {
   expect(build({ tracing: { endpoint, sampleRatio: 1 } })).toEqual(build({}));
 });
+
+it("a tracing endpoint with a variable, which Kubernetes replaces, reaches the pods", () => {
+  const endpoint = "http://[$(HOST_IP)]:4318/v1/traces";
+  expect(JSON.stringify(build({ tracing: { endpoint, sampleRatio: 1 } }))).toContain(endpoint);
+});
