@@ -204,6 +204,12 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ etcdListen: "2379" }, /--etcd-listen: give host:port, such as 127.0.0.1:2379/],
     [{ join: "https://a:4101" }, /--join: give http URLs, also with TLS/],
     [{ clientAdvertise: "a:4001" }, /--client-advertise: give an http or https URL/],
+    [{ clientListen: ":::4001" }, /--client-listen: .* IPv6 address in brackets, such as \[::1\]:4001/],
+    [{ etcdListen: "::1:2379" }, /--etcd-listen: .* IPv6 address in brackets, such as \[::1\]:2379/],
+    [{ peerAdvertise: "http://2001:db8::1:4101" }, /--peer-advertise: .* IPv6 address in brackets/],
+    [{ clientAdvertise: "https://fd00:0:0:0:0:0:0:1:4001" }, /--client-advertise: .* IPv6 .* brackets/],
+    [{ join: "http://[::1]:4101,http://fd00::2:4101" }, /--join: .* IPv6 address in brackets/],
+    [{ join: "https://a:4101,https://[fd00::2]:4101" }, /--join: give http URLs.*:4101$/],
     [{ traceEndpoint: "collector:4318" }, /--trace-endpoint: give an http or https URL/],
   ])("%o", (flags, message) => {
     expect(problem(() => loadConfig(flags, {}))).toMatch(message);

@@ -41,13 +41,21 @@ export const milliseconds = z.preprocess(
 );
 /** Users of etcd may give a list, because its options accept several addresses or URLs. */
 const isList = (value: unknown) => typeof value === "string" && value.includes(",");
+/** Whether an address, a URL or a list of URLs has an IPv6 address without brackets. */
+const lacksBrackets = (value: unknown) =>
+  typeof value === "string" && /(^|\/\/)[\da-f]*:[\da-f]*:/i.test(value);
+/** The advice for an invalid URL, and a hint if it lacks brackets. */
+const urlAdvice = (advice: string, input: unknown) =>
+  lacksBrackets(input) ? `${advice}, with an IPv6 address in brackets, as in http://[2001:db8::1]` : advice;
 /** The message for an invalid address. */
 const addressError =
   (examplePort: number, exampleHost = "0.0.0.0") =>
   ({ input }: { readonly input?: unknown }) =>
     isList(input)
       ? `give one host:port, not a list; 0.0.0.0:${examplePort} stands for all IPv4 addresses of the host`
-      : `give host:port, such as ${exampleHost}:${examplePort}`;
+      : lacksBrackets(input)
+        ? `give host:port with the IPv6 address in brackets, such as [::1]:${examplePort}`
+        : `give host:port, such as ${exampleHost}:${examplePort}`;
 export const address = (examplePort: number, exampleHost?: string) =>
   z
     .string()
@@ -64,16 +72,19 @@ export const addressOrEmpty = (examplePort: number, exampleHost: string) =>
 /** Both schemas need the message, as in `addressOrEmpty`. */
 function urlOrEmpty(protocol: RegExp, advice: string) {
   const error = ({ input }: { readonly input?: unknown }) =>
-    isList(input) ? "give one URL, not a list" : advice;
+    isList(input) ? "give one URL, not a list" : urlAdvice(advice, input);
   return z.union([z.literal(""), z.url({ protocol, error })], { error });
 }
 export const url = urlOrEmpty(/^http$/, "give an http URL, also with TLS, such as http://a.example:4101");
 export const peerUrls = z
   .string()
-  .refine(
-    (text) => listFrom(text).every((one) => URL.parse(one)?.protocol === "http:"),
-    "give http URLs, also with TLS, separated by commas, such as http://a.example:4101,http://b.example:4101",
-  );
+  .refine((text) => listFrom(text).every((one) => URL.parse(one)?.protocol === "http:"), {
+    error: ({ input }) =>
+      urlAdvice(
+        "give http URLs, also with TLS, separated by commas, such as http://a.example:4101,http://b.example:4101",
+        input,
+      ),
+  });
 export const clientUrl = urlOrEmpty(/^https?$/, "give an http or https URL, such as http://a.example:4001");
 /** zod refuses a backslash after the host. Version 0.1.0 took it for a slash, and the operator passes it on. */
 export const traceUrl = z.preprocess(
