@@ -175,9 +175,7 @@ function awaitDisks(view: View, { disks, awaited }: Remains, what: string): Outc
     ...explainSilence(view, others),
     ...(mute.length === 0
       ? []
-      : [
-          `The replicas in ${describeSlots(view, indicesOf(mute))} need version 0.2.0 or later (spec.version)`,
-        ]),
+      : [`Version 0.2.0 or later (spec.version) is needed in ${describeSlots(view, indicesOf(mute))}`]),
   ];
   return { steps: updateMute(view, mute), findings: [majorityLost([what, ...advice].join(". "))] };
 }
@@ -198,10 +196,14 @@ function explainSilence(view: View, slots: readonly Slot[]): readonly string[] {
   if (slots.length === 0) return [];
   const crashLoop =
     "A replica in a crash loop may have the only intact disk: read its log, and delete only its pod to start it at once";
+  const where = describeSlots(view, indicesOf(slots));
+  const isOne = slots.length === 1;
   return [
-    `The replicas in ${describeSlots(view, indicesOf(slots))} have to answer first`,
+    isOne ? `The replica in ${where} has to answer first` : `The replicas in ${where} have to answer first`,
     ...(slots.some(({ replica }) => replica?.waiting === "CrashLoop") ? [crashLoop] : []),
-    "If their disks are lost as well, delete their claims and pods",
+    isOne
+      ? "If its disk is lost as well, delete its claim and pod"
+      : "If their disks are lost as well, delete their claims and pods",
   ];
 }
 

@@ -180,7 +180,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 5 of 5 voters are down or know no leader: slot 0, slot 1 (CrashLoop), slot 2 (Unschedulable), slot 3 (Unschedulable), slot 4 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The replicas in slot 1 (CrashLoop) have to answer first. A replica in a crash loop may have the only intact disk: read its log, and delete only its pod to start it at once. If their disks are lost as well, delete their claims and pods"
+  Degraded: "True MajorityLost: the disks of 3 of 5 voters are lost, and with them the majority. The replica in slot 1 (CrashLoop) has to answer first. A replica in a crash loop may have the only intact disk: read its log, and delete only its pod to start it at once. If its disk is lost as well, delete its claim and pod"
 ---
 title: "a replica that can't say where its log ends gets the present version"
 given:
@@ -195,7 +195,7 @@ steps:
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1 (Unschedulable), slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 0 need version 0.2.0 or later (spec.version)"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Version 0.2.0 or later (spec.version) is needed in slot 0"
 ---
 title: "the last disk has a deleted claim: its process is not restarted for a new template"
 given:
@@ -681,7 +681,7 @@ steps: []
 conditions:
   Available: "False NoQuorum: 3 of 3 voters are down or know no leader: slot 0, slot 1, slot 2 (Unschedulable)"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. The replicas in slot 1 need version 0.2.0 or later (spec.version)"
+  Degraded: "True MajorityLost: the disks of 2 of 3 voters are lost, and with them the majority. Version 0.2.0 or later (spec.version) is needed in slot 1"
 ---
 title: "a plan with the disk of a learner warns that it may lack data"
 given:
