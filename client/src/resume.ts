@@ -92,7 +92,7 @@ export async function* resume<T>(
         // A stream that has already started waits for a free place. A new stream fails with the limit.
         const isFull = !hasBegun && !waitsForPlace && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
-        // With a short token, this error can take the place of each progress of an idle watch.
+        // With short-lived tokens, an idle watch may get this error instead of every progress message.
         if (wasAccepted && error.facts.subject === accessEndedSubject) calls.outages?.served(stream);
         else calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());

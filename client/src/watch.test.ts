@@ -34,38 +34,16 @@ async function watched(streams: readonly (readonly Events[])[]) {
 }
 
 describe("a watch whose stream fails", () => {
-  test.each([
-    ["is refused", false],
-    ["is accepted and gets nothing", true],
-  ])("reports an outage once, and its end, if the stream %s", async (_what, isAccepted) => {
-    const now = performance.now.bind(performance);
-    let attempts = 0;
-    const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 3_000);
-    onTestFinished(() => clock.mockRestore());
-    const fake = await replica({
-      watch: async function* () {
-        const isOver = ++attempts === 5;
-        if (isAccepted || isOver)
-          yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
-        if (isOver) yield { response: { case: "progress", value: { revision: 5n } } };
-        throw wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
-      },
-    });
-    const reports: unknown[] = [];
-    const client = clientOf([fake], { onOutage: (error) => reports.push(error) });
-    using watch = client.watch({ prefix: "" });
-    await watch.changes().next();
-    expect(reports).toEqual([expect.any(RstoreError), undefined]);
-  });
+  const shutdown = wireError(Reason.SHUTTING_DOWN, Outcome.UNSPECIFIED);
+  const tokenEnd = wireError(Reason.NOT_READY, Outcome.UNSPECIFIED, { subject: "access-ended" });
+  const oneOutage = [expect.any(RstoreError), undefined];
 
   test.each([
-    ["no outage if each token ends in place of the first progress", true, []],
-    [
-      "an outage if each token ends before the watch has started",
-      false,
-      [expect.any(RstoreError), undefined],
-    ],
-  ])("reports %s", async (_what, isAccepted, expected) => {
+    ["an outage once, and its end, if the stream is refused", shutdown, false, oneOutage],
+    ["an outage once, and its end, if the stream is accepted and gets nothing", shutdown, true, oneOutage],
+    ["an outage if each token ends before the watch has started", tokenEnd, false, oneOutage],
+    ["no outage if each token ends before the first progress message", tokenEnd, true, []],
+  ])("reports %s", async (_what, failure, isAccepted, expected) => {
     const now = performance.now.bind(performance);
     let attempts = 0;
     const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + attempts * 3_000);
@@ -76,7 +54,7 @@ describe("a watch whose stream fails", () => {
         if (isAccepted || isOver)
           yield { response: { case: "started", value: { id: 1, startRevision: 5n } } };
         if (isOver) yield { response: { case: "progress", value: { revision: 5n } } };
-        throw wireError(Reason.NOT_READY, Outcome.UNSPECIFIED, { subject: "access-ended" });
+        throw failure;
       },
     });
     const reports: unknown[] = [];

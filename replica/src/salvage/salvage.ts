@@ -71,7 +71,7 @@ async function sendKeys(
   const replayed = usesLog ? fromLog : fromStore;
   const { reader, revision, keys: expectedKeys } = replayed;
   const reasons = [replayed.laterWrites, await skippedJournal(layout.directory)];
-  // A log with all entries needs no store.
+  // A missing store file matters only if the log is incomplete.
   if (replayed.laterWrites !== undefined && !exists(chooseStore(layout))) {
     reasons.push("store/data.mdb is missing. After a repair of the file system, look for it in lost+found");
   }

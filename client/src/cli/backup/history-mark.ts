@@ -133,7 +133,7 @@ function waysToRestore(earlier: BackupEntry, increment: BackupEntry): string {
   return `${first}. To restore the other history from an earlier full copy, add --without ${earlier.name}`;
 }
 
-/** The advice needs `--revision`, because `--without` alone would restore the newest state. */
+/** The suggested options include `--revision`, because `--without` alone would restore the newest state. */
 function olderWarning(earlier: BackupEntry, increment: BackupEntry): string {
   const warning = `warning: ${conflictText(earlier, increment)}. A restore of the newest state is not affected`;
   if (!isLaterCopy(earlier, increment)) return warning;
