@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { bytesOf, isQuantity, numberOf } from "../../api/v1alpha1/quantity.ts";
 import type { V1Container, V1EnvVar, V1PodTemplateSpec } from "../../kube/objects.ts";
 import { originsSetting } from "../origins-setting.ts";
-import { tracingSetting } from "../tracing-setting.ts";
+import { hasInvalidPodEndpoint } from "../tracing-endpoint.ts";
 import {
   memberUrls,
   names,
@@ -226,7 +226,7 @@ type Settings = Readonly<Record<string, string | number | undefined>>;
 
 function settingsOf(spec: Store["spec"]): Settings {
   const { raft, limits, compaction, storage, logLevel, auditLog, clusterVersionMax } = spec;
-  const tracing = tracingSetting(spec.tracing);
+  const tracing = hasInvalidPodEndpoint(spec.tracing) ? undefined : spec.tracing;
   return {
     RSTORE_CLUSTER_VERSION_MAX: clusterVersionMax,
     RSTORE_HEARTBEAT_INTERVAL_MS: Math.round(raft.heartbeatIntervalSeconds * 1000),

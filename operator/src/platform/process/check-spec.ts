@@ -2,7 +2,7 @@ import type * as z from "zod";
 import { bytesOf } from "../../api/v1alpha1/quantity.ts";
 import type { QuantityRange } from "../../api/v1alpha1/schema-parts.ts";
 import { quantityRanges, specSchema } from "../../api/v1alpha1/spec-schema.ts";
-import { tracingProblem, tracingSetting } from "../tracing-setting.ts";
+import { hasInvalidEndpoint, tracingProblem } from "../tracing-endpoint.ts";
 import type { StoreFile } from "./store-file.ts";
 
 type Issue = z.core.$ZodIssue;
@@ -42,7 +42,7 @@ export function checkSpec(given: Readonly<Record<string, unknown>>): StoreFile {
       `spec.raft.electionTimeoutSeconds: ${electionTimeoutSeconds} is less than five times heartbeatIntervalSeconds`,
     );
   }
-  if (tracingSetting(spec.tracing) !== spec.tracing) problems.push(tracingProblem);
+  if (hasInvalidEndpoint(spec.tracing)) problems.push(tracingProblem);
   if (problems.length > 0) return { kind: "refused", problems };
   const unused = unusedFields.filter((path) => valueAt(given, path.split(".")) !== undefined);
   return { kind: "valid", spec, unused: unused.map((path) => `spec.${path}`) };

@@ -49,10 +49,10 @@ test.each([
     "spec:\n  raft: { heartbeatIntervalSeconds: 1 }",
     "spec.raft.electionTimeoutSeconds: 1 is less than five times heartbeatIntervalSeconds",
   ],
-  [
-    "spec:\n  tracing: { endpoint: 'http://collector:4318:v1/traces' }",
+  ...["http://collector:4318:v1/traces", "http://collector:$(PORT)/v1/traces"].map((endpoint) => [
+    `spec:\n  tracing: { endpoint: '${endpoint}' }`,
     "spec.tracing.endpoint: must be a URL with a valid host and port, such as http://collector:4318/v1/traces",
-  ],
+  ]),
   ["spec: 3", "spec: must be a map of fields"],
   ["spec: {}\nstatus: {}", "status: unknown field"],
 ])("an invalid spec is refused with the name of the field: %j", (rest, problem) => {
