@@ -1,4 +1,4 @@
-import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
+import { DAMAGED_STORE } from "@rstore/proto/words/subjects";
 import type { AttemptError } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint, Endpoints } from "./endpoints.ts";

@@ -67,8 +67,6 @@ export const connectionSubject = "connection";
 export const peerPortSubject = "peer-port";
 /** The subject of a configuration-mismatch when a replacement fails because the old member has already left. */
 export const replacedSubject = "replaced";
-/** The subject of a not-ready that replaces a watch's next message, because the caller's token or right has ended. */
-export const accessEndedSubject = "access-ended";
 
 /** Whether the call failed because a connection was not made, was refused or broke. */
 export function isConnectionError({ reason, facts }: RstoreError): boolean {

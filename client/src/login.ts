@@ -1,6 +1,7 @@
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { messageOf } from "@rstore/proto/words/is-error";
 import { REQUEST_HEADERS_MAX_BYTES } from "@rstore/proto/words/limits";
+import { WRONG_PASSWORD } from "@rstore/proto/words/subjects";
 import { AttemptError, attemptErrorFrom, lateLogin } from "./attempt-error.ts";
 import { invalidField, nameOf } from "./call-fields.ts";
 import { encode } from "./encode.ts";
@@ -83,7 +84,7 @@ class Logins {
       : undefined;
   }
 
-  /** The last login of any age, unless it was refused. */
+  /** The last login, even if its renewal is overdue. Undefined after it was refused. */
   get last(): Login | undefined {
     return this.#current;
   }
@@ -195,7 +196,7 @@ async function logInWith(auth: Auth, onSecret: () => void): Promise<LogIn> {
 /** A password from a file often has these characters. They are not removed, because a password may contain them. */
 function withPasswordHint(error: AttemptError, password: string): AttemptError {
   const { reason, applied, facts, endpointFailed, cause } = error;
-  if (reason !== "unauthenticated" || facts.subject !== "password") return error;
+  if (reason !== "unauthenticated" || facts.subject !== WRONG_PASSWORD) return error;
   const hasLineEnd = /[\r\n]$/.test(password);
   if (!hasLineEnd && !password.startsWith("\uFEFF")) return error;
   const extra = hasLineEnd ? "ends with a line break" : "begins with a byte-order mark";
@@ -369,5 +370,5 @@ function isFaultOf(login: Login, thrown: unknown): boolean {
   if (!(thrown instanceof AttemptError)) return false;
   // A replica judges a request without a login by the client's certificate.
   if (thrown.reason === "permission-denied") return login.authorization === undefined;
-  return thrown.reason === "unauthenticated" && thrown.facts.subject !== "password";
+  return thrown.reason === "unauthenticated" && thrown.facts.subject !== WRONG_PASSWORD;
 }

@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ReadBackupResponseSchema } from "@rstore/proto/rstore/v1/backup";
 import { Outcome, Reason } from "@rstore/proto/rstore/v1/kv";
-import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
+import { DAMAGED_STORE } from "@rstore/proto/words/subjects";
 import { expect, test, vi } from "vitest";
 import { AttemptError } from "./attempt-error.ts";
 import type { Client } from "./client.ts";

@@ -1,8 +1,9 @@
+import { ACCESS_ENDED } from "@rstore/proto/words/subjects";
 import { anySignal } from "./any-signal.ts";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Calls } from "./calls.ts";
 import type { Endpoint } from "./endpoints.ts";
-import { accessEndedSubject, type Reason, RstoreError } from "./errors.ts";
+import { type Reason, RstoreError } from "./errors.ts";
 import { canceled, pause } from "./pause.ts";
 import { backoffMs, passes } from "./retry.ts";
 
@@ -93,7 +94,7 @@ export async function* resume<T>(
         const isFull = !hasBegun && !waitsForPlace && failures > endpoints.urls.length && lacksPlace(error);
         if (isFull || !(passes(error) || isOld)) throw finalError(error);
         // With short-lived tokens, an idle watch may get this error instead of every progress message.
-        if (wasAccepted && error.facts.subject === accessEndedSubject) calls.outages?.served(stream);
+        if (wasAccepted && error.facts.subject === ACCESS_ENDED) calls.outages?.served(stream);
         else calls.outages?.attemptFailed(stream, finalError(error));
         endpoints.failed(endpoint, performance.now());
         if (hasWaited) endpoints.delayedStream(endpoint, performance.now());

@@ -6,6 +6,7 @@ import {
   OpenSessionResponseSchema,
   type RequestId,
 } from "@rstore/proto/rstore/v1/kv";
+import { LOW_CLUSTER_VERSION } from "@rstore/proto/words/subjects";
 import { type AttemptError, attemptErrorFrom } from "./attempt-error.ts";
 import type { Endpoints } from "./endpoints.ts";
 import { nextRequestId } from "./request-id.ts";
@@ -197,7 +198,7 @@ export class WriteSessions {
       const error = attemptErrorFrom(thrown);
       if (error.reason === "deadline-exceeded") this.#timeouts++;
       // Writes do not wait for a new cluster version.
-      const lacksVersion = error.facts.subject === "cluster version";
+      const lacksVersion = error.facts.subject === LOW_CLUSTER_VERSION;
       if (passes(error) && !lacksVersion) throw error;
       // These errors do not show that the cluster refuses sessions.
       if (error.reason === "closed" || error.reason === "unauthenticated") throw error;

@@ -3,6 +3,7 @@ import {
   certificateRefused,
   connectionFault,
 } from "@rstore/proto/words/connection-failure";
+import { MEMBER_BEHIND } from "@rstore/proto/words/subjects";
 import { nameSystemErrors } from "@rstore/proto/words/system-errors";
 import { idText } from "../bytes.ts";
 import { isConnectionError, isSilence, peerPortSubject, RstoreError, replacedSubject } from "../errors.ts";
@@ -174,7 +175,7 @@ export function adviceFrom(error: unknown): string | undefined {
       if (error.facts.revision !== undefined) {
         return "the store has not reached that revision yet, or the member that answered lags behind: see REVISION in `rstore status`.";
       }
-      return error.facts.subject === "lag" ? undefined : (connectionAdvice(error) ?? lateAdvice);
+      return error.facts.subject === MEMBER_BEHIND ? undefined : (connectionAdvice(error) ?? lateAdvice);
     case "no-leader":
     case "no-quorum":
       return majorityAdvice;

@@ -1,3 +1,4 @@
+import { ACCESS_ENDED } from "@rstore/proto/words/subjects";
 import type { AccessState } from "../apply/access-state.ts";
 import type { KeyRange } from "../mvcc/types.ts";
 import { isOfAccess, rightsUncertain } from "../runtime/access-errors.ts";
@@ -78,7 +79,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   #end(why: string): never {
     this.close();
     throw new ReplicaError("not-ready", `the caller's ${why}: watch again`, {
-      detail: { subject: "access-ended" },
+      detail: { subject: ACCESS_ENDED },
     });
   }
 

@@ -1,3 +1,4 @@
+import { WRONG_PASSWORD } from "@rstore/proto/words/subjects";
 import { ReplicaError } from "./replica-api.ts";
 import type { Credentials } from "./request-context.ts";
 
@@ -65,7 +66,7 @@ export function loginMissing(certificateProblem: Credentials["certificateProblem
 export function loginRefused(): ReplicaError {
   return new ReplicaError("unauthenticated", "the user or the password is wrong", {
     outcome: "not-applied",
-    detail: { subject: "password" },
+    detail: { subject: WRONG_PASSWORD },
   });
 }
 

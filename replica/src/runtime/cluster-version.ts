@@ -1,3 +1,4 @@
+import { LOW_CLUSTER_VERSION } from "@rstore/proto/words/subjects";
 import { FIRST_CLUSTER_VERSION } from "../apply/cluster-version.ts";
 import {
   clusterVersionOf,
@@ -106,7 +107,7 @@ export class ClusterVersion {
     return new ReplicaError(
       isRising ? "not-ready" : "unsupported-version",
       `${feature}: this needs cluster version ${version}, and the cluster has ${this.applied}: ${why}`,
-      { outcome: "not-applied", detail: { subject: "cluster version", limit: this.applied } },
+      { outcome: "not-applied", detail: { subject: LOW_CLUSTER_VERSION, limit: this.applied } },
     );
   }
 

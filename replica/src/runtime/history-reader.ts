@@ -1,5 +1,5 @@
 import type { Fingerprint } from "@rstore/proto/backup/sections";
-import { DAMAGED_STORE } from "@rstore/proto/words/damaged-store";
+import { DAMAGED_STORE } from "@rstore/proto/words/subjects";
 import type { Logger } from "../log.ts";
 import { damagedStoreText } from "../mvcc/damage-texts.ts";
 import type { Revision } from "../mvcc/history.ts";

@@ -1,3 +1,4 @@
+import { MEMBER_BEHIND } from "@rstore/proto/words/subjects";
 import type { ReadFailure, ReadState } from "../raft/types.ts";
 import type { RuntimeLimits } from "./limits.ts";
 import { ReplicaError } from "./replica-api.ts";
@@ -182,5 +183,5 @@ function lateError(isBehind: boolean): ReplicaError {
 
 function behindError(reason: "deadline-exceeded" | "not-ready"): ReplicaError {
   const message = "this member has not caught up with the leader: ask another one, or wait";
-  return new ReplicaError(reason, message, { detail: { subject: "lag" } });
+  return new ReplicaError(reason, message, { detail: { subject: MEMBER_BEHIND } });
 }
