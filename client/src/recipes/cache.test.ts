@@ -93,6 +93,15 @@ test("a cache reports the new value of a key that has the same revision in anoth
   await expect.poll(() => texts).toEqual(["1", "2"]);
 });
 
+test("a cache waits for a free place for its watch only after it has opened", async () => {
+  const state = { revision: 2n, key: "limit", text: "1" };
+  const { store, replace } = replacedStore(state, state);
+  const watch = vi.spyOn(store, "watch");
+  await PrefixCache.open(store);
+  replace();
+  await expect.poll(() => watch.mock.results.map(({ value }) => value.waitsForPlace)).toEqual([false, true]);
+});
+
 test("a cache that reads its keys again reports a delete with a later revision than the put of that key", async () => {
   const { store, replace } = replacedStore(
     { revision: 2n, key: "old", text: "1" },

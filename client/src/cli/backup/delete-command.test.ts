@@ -73,6 +73,15 @@ test("the full copy of a later chain is kept while its increment needs it", asyn
   expect(await revisions()).toEqual([10, 20, 30, 40]);
 });
 
+test("increments that have lost their full copy can be deleted one by one", async () => {
+  const { folder, target } = emptyTarget();
+  await writeBackup(target, { afterRevision: 10, revision: 20 });
+  await writeBackup(target, { afterRevision: 20, revision: 30 });
+  const { name } = (await target.list())[0]!;
+  expect(await runCli(["backup", "delete", folder, name])).toMatchObject({ code: 0 });
+  expect(await target.list()).toMatchObject([{ revision: 30 }]);
+});
+
 test("names together with --keep are refused, because --keep would delete other backups", async () => {
   const { folder, target, revisions } = await twoChains();
   const { name } = (await target.list()).at(-1)!;

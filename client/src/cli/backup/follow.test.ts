@@ -546,6 +546,18 @@ it("a refused deletion is reported until a retry succeeds, and failed retries do
   expect(old(target.names)).toEqual(["old 3"]);
 });
 
+it("old increments are deleted before their full copy, so that an interruption leaves none without it", async () => {
+  const target = new MemoryTarget();
+  for (const [index, afterRevision] of [0, 1, 2, 0].entries()) {
+    const revision = index + 1;
+    const backup = { clusterId: "00000000000000c1", afterRevision, revision, timeMs: revision };
+    target.entries.push({ ...backup, name: `old ${revision}`, bytes: 1 });
+  }
+  const deletions = vi.spyOn(target, "delete");
+  await follow(new Source(), 3_600_000, undefined, { target, keepMs: 60_000 });
+  await eventually(() => expect(deletions.mock.calls.flat()).toEqual(["old 3", "old 2", "old 1"]));
+});
+
 it("a refused deletion is reported again after a restart, without waiting for a full copy", async () => {
   const target = new MemoryTarget();
   for (const [revision, timeMs] of [

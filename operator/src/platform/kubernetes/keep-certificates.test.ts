@@ -115,6 +115,19 @@ it("replaces the certificate of an old authority before it ends, even if a membe
   expect(certificateOf("demo-member-tls").verify(certificateOf("demo-authority").publicKey)).toBe(true);
 });
 
+it("trusts the old authority after a renewal, as long as a member may have its certificate", async () => {
+  await keep(0);
+  client.objects.delete("Secret shop/demo-authority");
+  await keep(1);
+  await keep(2);
+  const [both, cert] = [read("demo-member-tls", "ca.crt"), read("demo-member-tls", "tls.crt")];
+  expect(both).not.toBe(read("demo-authority", "tls.crt"));
+  isConfirmed = false;
+  await keep(33);
+  expect(read("demo-member-tls", "tls.crt")).not.toBe(cert);
+  expect(read("demo-member-tls", "ca.crt")).toBe(both);
+});
+
 it("replaces an authority after a third of its ten years", async () => {
   await keep(0);
   const { serialNumber } = certificateOf("demo-authority");

@@ -109,6 +109,17 @@ it("publishes both authorities for 30 days before and after the first certificat
   expect(authority()).toBe(both.slice(old.length));
 });
 
+it("still publishes the old authority when new hosts need a certificate of the new one", async () => {
+  await keep();
+  client.objects.delete("Secret shop/demo-authority");
+  await keep({}, 1);
+  const both = authority()!;
+  expect(splitCertificates(both)).toHaveLength(2);
+  await keep({ hosts: ["store.example.com"] }, 2);
+  expect(certificate().checkHost("store.example.com")).toBeDefined();
+  expect(authority()).toBe(both);
+});
+
 it("owns a ConfigMap that was restored with its namespace", async () => {
   await keep();
   delete client.objects.get(published)!.metadata!.ownerReferences;
