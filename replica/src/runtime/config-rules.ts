@@ -1,6 +1,6 @@
 import { unreachableBy } from "./advertised-url.ts";
 import type { ReplicaConfig } from "./config.ts";
-import { KIB, MIB } from "./setting-types.ts";
+import { KIB, MIB, showBytes } from "./setting-types.ts";
 
 const SILENCE_MAX_MS = 30_000;
 /** Members send their highest cluster version as a uint32. */
@@ -53,7 +53,7 @@ export function brokenRules(config: ReplicaConfig): string[] {
     ],
     [
       config.missedHeartbeats * config.heartbeatIntervalMs <= SILENCE_MAX_MS,
-      `--missed-heartbeats times --heartbeat-interval-ms must be at most ${SILENCE_MAX_MS}: otherwise a dead peer is detected too late`,
+      `--missed-heartbeats (${config.missedHeartbeats}) times --heartbeat-interval-ms (${config.heartbeatIntervalMs}) must be at most ${SILENCE_MAX_MS}: otherwise a dead peer is detected too late`,
     ],
     [config.heartbeatIntervalMs >= 10, "--heartbeat-interval-ms must be at least 10, the length of a tick"],
     [
@@ -66,7 +66,7 @@ export function brokenRules(config: ReplicaConfig): string[] {
     ],
     [
       config.inflightMaxBytes >= config.requestMaxBytes,
-      "--inflight-max-bytes must be at least --request-max-bytes, otherwise large requests are always refused",
+      `--inflight-max-bytes (${showBytes(config.inflightMaxBytes)}) must be at least --request-max-bytes (${showBytes(config.requestMaxBytes)}), otherwise large requests are always refused`,
     ],
     [config.responseMaxBytes >= 1, "--response-max-bytes must be at least 1, otherwise all range reads fail"],
     [
@@ -80,9 +80,10 @@ export function brokenRules(config: ReplicaConfig): string[] {
       "--inflight-max-requests must be at least 1, otherwise all requests are refused",
     ],
     [config.streamsMax >= 1, "--streams-max must be at least 1, otherwise all watches are refused"],
+    [config.watchesPerStreamMax >= 1, "--watches-per-stream-max must be at least 1"],
     [
-      config.watchesPerStreamMax >= 1 && config.watchesPerStreamMax <= config.watchesMax,
-      "--watches-per-stream-max must be at least 1 and at most --watches-max",
+      config.watchesPerStreamMax <= config.watchesMax,
+      `--watches-per-stream-max (${config.watchesPerStreamMax}) must be at most --watches-max (${config.watchesMax})`,
     ],
     [
       config.connectionsMax >= 1,
@@ -90,7 +91,7 @@ export function brokenRules(config: ReplicaConfig): string[] {
     ],
     [
       config.requestTimeoutMs <= config.requestMaxTimeoutMs,
-      "--request-timeout-ms must be at most --request-max-timeout-ms",
+      `--request-timeout-ms (${config.requestTimeoutMs}) must be at most --request-max-timeout-ms (${config.requestMaxTimeoutMs})`,
     ],
     [
       config.etcdApi || config.etcdListen === "",

@@ -169,7 +169,10 @@ describe("invalid settings are refused with the setting and the limit", () => {
   test.each([
     [{ electionTimeoutMs: "400" }, /--election-timeout-ms \(400\) must be at least five heartbeats/],
     [{ missedHeartbeats: "1" }, /--missed-heartbeats must be at least 2/],
-    [{ missedHeartbeats: "10000" }, /--missed-heartbeats times --heartbeat-interval-ms must be at most/],
+    [
+      { missedHeartbeats: "10000" },
+      /--missed-heartbeats \(10000\) times --heartbeat-interval-ms \(100\) must be/,
+    ],
     [{ quotaBytes: "12 bananas" }, /--quota-bytes: give a number of bytes/],
     [{ clientListen: "4001" }, /--client-listen: give host:port/],
     [{ peerListen: "http://0.0.0.0:2380" }, /--peer-listen: give host:port, such as 0.0.0.0:4101/],
@@ -187,7 +190,16 @@ describe("invalid settings are refused with the setting and the limit", () => {
     [{ slowRequestMs: "5s" }, /--slow-request-ms: give a whole number of milliseconds/],
     [{ logRetainedEntries: "1_000" }, /--log-retained-entries: give a whole number/],
     [{ logRetainedEntries: true }, /--log-retained-entries: give a whole number/],
-    [{ inflightMaxBytes: "1MiB" }, /--inflight-max-bytes must be at least --request-max-bytes/],
+    [
+      { inflightMaxBytes: "1MiB" },
+      /--inflight-max-bytes \(1MiB\) must be at least --request-max-bytes \(1536KiB\)/,
+    ],
+    [{ watchesMax: "5000" }, /--watches-per-stream-max \(10000\) must be at most --watches-max \(5000\)/],
+    [{ watchesPerStreamMax: "0" }, /--watches-per-stream-max must be at least 1/],
+    [
+      { requestTimeoutMs: "90000" },
+      /--request-timeout-ms \(90000\) must be at most --request-max-timeout-ms \(60000\)/,
+    ],
     [{ clientListen: "0.0.0.0:4001" }, /set --client-advertise/],
     [{ peerListen: "[::]:4101" }, /set --peer-advertise/],
     [{ peerAdvertise: "https://a:4101" }, /--peer-advertise: give an http URL, also with TLS, .*:4101/],
