@@ -289,6 +289,13 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "An election usually ends sooner, and the caller then keeps its session.",
   },
   {
+    call: "Authenticate with `WithRequireLeader`, at a member without a leader",
+    etcd: "`no leader`. A restarted member answers no call until it has a leader",
+    rstore: "`no leader` only when the member has had none for three election timeouts",
+    reason:
+      "Go's client logs in whenever a watch connects again, such as to a restarted replica, and ends the watch if the login fails.",
+  },
+  {
     call: "Proclaim without the lease of the leader",
     etcd: "attaches the key to a new lease of 60 s",
     rstore: "the key keeps its lease",

@@ -8,10 +8,11 @@ import type { ClientApi } from "../rpc/client-api.ts";
 import { firstValue } from "../rpc/first-value.ts";
 import type { CallOptions } from "../runtime/replica-api.ts";
 import type { LongContext } from "./call-table.ts";
-import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
+import { etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
 import { createEtcdCalls, type EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { createGateway } from "./gateway.ts";
+import { assertLeader } from "./leader-check.ts";
 
 /** The etcd v3 API for the data of this replica. */
 export function createEtcdApi(parts: EtcdParts): ClientApi {
@@ -45,7 +46,7 @@ function addRoutes(router: ConnectRouter, calls: EtcdCalls, parts: EtcdParts): v
   for (const { method, run } of calls.unary) {
     router.rpc(method, (request, context) =>
       answerCall(context, options, (_, call) => {
-        if (needsLeader(context) && api.answerState().leaderId === 0n) throw etcdError("noLeader");
+        if (needsLeader(context)) assertLeader(api, method);
         return run(request, call);
       }),
     );

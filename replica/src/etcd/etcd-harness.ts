@@ -31,6 +31,8 @@ export interface EtcdHarness {
   fill(isFull: boolean): void;
   /** Sets whether the member reports that it has had no leader for three election timeouts. */
   cutOff(isCutOff: boolean): void;
+  /** Makes the member report that it knows no leader. */
+  forgetLeader(): void;
   /** Makes the member report a revision that is this much lower than that of its last write. */
   lag(revisions: bigint): void;
   /** Fails all further calls, as a replica without a member does. */
@@ -55,12 +57,17 @@ export async function startEtcdHarness(
   });
   await until(() => lone.member.clusterVersion.applied === 3, "cluster version 3");
   let isCutOff = false;
+  let knowsLeader = true;
   let lagRevisions = 0n;
   const replica = replicaOf(lone);
   const answerState = replica.answerState.bind(replica);
   const api = Object.assign(replica, {
     isLongCutOff: () => isCutOff,
-    answerState: () => ({ ...answerState(), revision: answerState().revision - lagRevisions }),
+    answerState: () => ({
+      ...answerState(),
+      revision: answerState().revision - lagRevisions,
+      ...(!knowsLeader && { leaderId: 0n }),
+    }),
   });
   const limits = { ...testLimits, ...options.limits };
   const metrics = new Metrics({ processMetrics: false });
@@ -93,6 +100,9 @@ export async function startEtcdHarness(
     },
     cutOff(cut) {
       isCutOff = cut;
+    },
+    forgetLeader() {
+      knowsLeader = false;
     },
     lag(revisions) {
       lagRevisions = revisions;

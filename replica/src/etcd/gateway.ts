@@ -26,10 +26,11 @@ import { answerPlain, type CountedAnswer, type PlainRequest, readBody } from "..
 import { streamPlain } from "../rpc/plain-stream.ts";
 import type { LongContext } from "./call-table.ts";
 import { checkBase64 } from "./check-base64.ts";
-import { etcdError, etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
+import { etcdErrorFrom, needsLeaderHeader } from "./errors.ts";
 import type { EtcdCalls } from "./etcd-calls.ts";
 import type { EtcdParts } from "./etcd-parts.ts";
 import { failLaggingPut, gatewayFailOver } from "./fail-over.ts";
+import { assertLeader } from "./leader-check.ts";
 import { createProbes } from "./probes.ts";
 import { ETCD_STORAGE_VERSION, ETCD_VERSION } from "./version.ts";
 
@@ -186,7 +187,7 @@ function* answerers(
     const answered = {
       ...baseOf(method),
       run: async (plain: PlainRequest) => {
-        if (needsLeader(plain) && parts.api.answerState().leaderId === 0n) throw etcdError("noLeader");
+        if (needsLeader(plain)) assertLeader(parts.api, method);
         const request = await readMessage(method.input, plain, parts);
         if (encoded !== undefined) return jsonParts(await encoded.json(request, plain.options));
         const response = await run(request, plain.options);

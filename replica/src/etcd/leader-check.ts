@@ -1,7 +1,22 @@
+import type { DescMethod } from "@bufbuild/protobuf";
+import { Auth } from "@rstore/proto/etcd/rpc";
 import type { ReplicaApi } from "../runtime/replica-api.ts";
 import { etcdError } from "./errors.ts";
 
 const CHECK_EVERY_MS = 100;
+
+/**
+ * Refuses a unary call that requires a leader if the member knows none. A login has the same grace period as a stream:
+ * Go's client logs in whenever a watch connects again, and ends the watch if the login fails. Unlike an etcd, a restarted
+ * replica accepts these connections before it knows the leader.
+ */
+export function assertLeader(
+  api: Pick<ReplicaApi, "answerState" | "isLongCutOff">,
+  method: DescMethod,
+): void {
+  if (api.answerState().leaderId !== 0n) return;
+  if (method !== Auth.method.authenticate || api.isLongCutOff()) throw etcdError("noLeader");
+}
 
 /** Aborts streams that require a leader when the member has had none for three election timeouts, as etcd does. */
 export class LeaderCheck {

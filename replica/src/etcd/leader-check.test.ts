@@ -1,0 +1,31 @@
+import { createClient } from "@connectrpc/connect";
+import { createGrpcTransport } from "@connectrpc/connect-node";
+import { Auth } from "@rstore/proto/etcd/rpc";
+import { expect, it, onTestFinished } from "vitest";
+import { startEtcdHarness } from "./etcd-harness.ts";
+
+it("a login that requires a leader is refused only when a stream would be, and other calls at once", async () => {
+  const etcd = await startEtcdHarness();
+  onTestFinished(() => etcd.close());
+  const { baseUrl } = etcd;
+  const headers = { hasleader: "true" };
+  const user = { name: "alice", password: "secret" };
+  const auth = createClient(Auth, createGrpcTransport({ baseUrl }));
+  const loginByJson = async () => {
+    const request = {
+      method: "POST",
+      headers: { "grpc-metadata-hasleader": "true" },
+      body: JSON.stringify(user),
+    };
+    return (await fetch(`${baseUrl}/v3/auth/authenticate`, request)).text();
+  };
+
+  etcd.forgetLeader();
+  await expect(auth.authenticate(user, { headers })).rejects.toThrow("authentication is not enabled");
+  expect(await loginByJson()).toContain("authentication is not enabled");
+  await expect(etcd.kv.put({ key: Buffer.from("a") }, { headers })).rejects.toThrow("etcdserver: no leader");
+
+  etcd.cutOff(true);
+  await expect(auth.authenticate(user, { headers })).rejects.toThrow("etcdserver: no leader");
+  expect(await loginByJson()).toContain("etcdserver: no leader");
+});
