@@ -290,10 +290,16 @@ export const knownDifferences: readonly KnownDifference[] = [
   },
   {
     call: "Authenticate with `WithRequireLeader`, at a member without a leader",
-    etcd: "`no leader`. A restarted member answers no call until it has a leader",
+    etcd: "`no leader`",
     rstore: "`no leader` only when the member has had none for three election timeouts",
-    reason:
-      "Go's client logs in whenever a watch connects again, such as to a restarted replica, and ends the watch if the login fails.",
+    reason: "Go's client logs in whenever a watch connects again, and ends the watch if the login fails.",
+  },
+  {
+    call: "Any call with `WithRequireLeader`, at a member that has just started",
+    etcd: "answers no call until it has a leader",
+    rstore:
+      "the call waits for a leader like one without that option. Three election timeouts after the start, new calls get `no leader`",
+    reason: "A replica answers at once, so that it can report why it has no leader.",
   },
   {
     call: "Proclaim without the lease of the leader",

@@ -31,8 +31,8 @@ export interface EtcdHarness {
   fill(isFull: boolean): void;
   /** Sets whether the member reports that it has had no leader for three election timeouts. */
   cutOff(isCutOff: boolean): void;
-  /** Makes the member report that it knows no leader. */
-  forgetLeader(): void;
+  /** Makes the member report that it knows no leader, and why. */
+  forgetLeader(cause: "election" | "start"): void;
   /** Makes the member report a revision that is this much lower than that of its last write. */
   lag(revisions: bigint): void;
   /** Fails all further calls, as a replica without a member does. */
@@ -57,16 +57,17 @@ export async function startEtcdHarness(
   });
   await until(() => lone.member.clusterVersion.applied === 3, "cluster version 3");
   let isCutOff = false;
-  let knowsLeader = true;
+  let noLeaderCause: "election" | "start" | undefined;
   let lagRevisions = 0n;
   const replica = replicaOf(lone);
   const answerState = replica.answerState.bind(replica);
   const api = Object.assign(replica, {
     isLongCutOff: () => isCutOff,
+    isStarting: () => noLeaderCause === "start",
     answerState: () => ({
       ...answerState(),
       revision: answerState().revision - lagRevisions,
-      ...(!knowsLeader && { leaderId: 0n }),
+      ...(noLeaderCause !== undefined && { leaderId: 0n }),
     }),
   });
   const limits = { ...testLimits, ...options.limits };
@@ -101,8 +102,8 @@ export async function startEtcdHarness(
     cutOff(cut) {
       isCutOff = cut;
     },
-    forgetLeader() {
-      knowsLeader = false;
+    forgetLeader(cause) {
+      noLeaderCause = cause;
     },
     lag(revisions) {
       lagRevisions = revisions;

@@ -20,7 +20,7 @@ it("a login that requires a leader is refused only when a stream would be, and o
     return (await fetch(`${baseUrl}/v3/auth/authenticate`, request)).text();
   };
 
-  etcd.forgetLeader();
+  etcd.forgetLeader("election");
   await expect(auth.authenticate(user, { headers })).rejects.toThrow("authentication is not enabled");
   expect(await loginByJson()).toContain("authentication is not enabled");
   await expect(etcd.kv.put({ key: Buffer.from("a") }, { headers })).rejects.toThrow("etcdserver: no leader");
@@ -28,4 +28,14 @@ it("a login that requires a leader is refused only when a stream would be, and o
   etcd.cutOff(true);
   await expect(auth.authenticate(user, { headers })).rejects.toThrow("etcdserver: no leader");
   expect(await loginByJson()).toContain("etcdserver: no leader");
+});
+
+it("a member that has just started refuses a write that requires a leader only when it stays without one", async () => {
+  const etcd = await startEtcdHarness();
+  onTestFinished(() => etcd.close());
+  const put = () => etcd.kv.put({ key: Buffer.from("a") }, { headers: { hasleader: "true" } });
+  etcd.forgetLeader("start");
+  await expect(put()).resolves.toHaveProperty("header");
+  etcd.cutOff(true);
+  await expect(put()).rejects.toThrow("etcdserver: no leader");
 });

@@ -6,16 +6,17 @@ import { etcdError } from "./errors.ts";
 const CHECK_EVERY_MS = 100;
 
 /**
- * Refuses a unary call that requires a leader if the member knows none. A login has the same grace period as a stream:
- * Go's client logs in whenever a watch connects again, and ends the watch if the login fails. Unlike an etcd, a restarted
- * replica accepts these connections before it knows the leader.
+ * Refuses a unary call that requires a leader if the member knows none. Two cases have the grace period of a stream:
+ * - The member is starting. Unlike an etcd, it accepts connections before it knows the leader.
+ * - The call is a login. Go's client logs in whenever a watch connects again, and ends the watch if the login fails.
  */
 export function assertLeader(
-  api: Pick<ReplicaApi, "answerState" | "isLongCutOff">,
+  api: Pick<ReplicaApi, "answerState" | "isLongCutOff" | "isStarting">,
   method: DescMethod,
 ): void {
   if (api.answerState().leaderId !== 0n) return;
-  if (method !== Auth.method.authenticate || api.isLongCutOff()) throw etcdError("noLeader");
+  const hasGrace = api.isStarting() || method === Auth.method.authenticate;
+  if (!hasGrace || api.isLongCutOff()) throw etcdError("noLeader");
 }
 
 /** Aborts streams that require a leader when the member has had none for three election timeouts, as etcd does. */

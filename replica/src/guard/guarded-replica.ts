@@ -109,6 +109,10 @@ export class GuardedReplica implements ReplicaApi {
     return this.#replica.isLongCutOff();
   }
 
+  isStarting(): boolean {
+    return this.#replica.isStarting();
+  }
+
   readiness(): readonly string[] {
     return this.#replica.readiness();
   }

@@ -106,6 +106,10 @@ export class FakeReplica implements ReplicaApi, StateReads {
     return false;
   }
 
+  isStarting(): boolean {
+    return false;
+  }
+
   readiness(): readonly string[] {
     return this.notReady;
   }

@@ -56,6 +56,15 @@ test("a member is not ready before a linearizable read has succeeded", async () 
   expect(readiness.problems("long")).toEqual([]);
 });
 
+test("a member is starting until it has caught up for the first time", async () => {
+  expect(readiness.isStarting).toBe(true);
+  await catchUp();
+  readiness.leaderIs("unknown");
+  expect(readiness.isStarting).toBe(false);
+  readiness.snapshotOffered();
+  expect(readiness.isStarting).toBe(false);
+});
+
 test("a read that could not be confirmed is repeated", async () => {
   readiness.leaderIs("reachable");
   expect(ask()).toHaveLength(1);

@@ -46,6 +46,11 @@ export class Readiness {
     return this.#caughtUp === "yes";
   }
 
+  /** Whether the member has not caught up yet since its start. */
+  get isStarting(): boolean {
+    return !this.isCaughtUp && this.#behindSince === "start";
+  }
+
   /** Whether the member was offered a snapshot, and has not caught up since. */
   get #needsSnapshot(): boolean {
     return !this.isCaughtUp && this.#behindSince === "snapshot";

@@ -340,6 +340,8 @@ export interface ReplicaApi {
   readiness(): readonly string[];
   /** Whether the member has had no leader, or no connection to it, for three election timeouts. */
   isLongCutOff(): boolean;
+  /** Whether the member has not caught up yet since its start. */
+  isStarting(): boolean;
 
   /** Proposes the writes together. Returns one outcome for each operation, in order. */
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<readonly WriteOutcome[]>;

@@ -147,6 +147,10 @@ export class Replica implements ReplicaApi, StateReads {
     return this.#lifecycle.member?.readiness.isLongCutOff ?? false;
   }
 
+  isStarting(): boolean {
+    return this.#lifecycle.member?.readiness.isStarting ?? false;
+  }
+
   get #isDiskRefused(): boolean {
     return this.#parts.diskRefusals.isRefused(this.#lifecycle.identity().memberId);
   }
