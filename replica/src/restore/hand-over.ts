@@ -1,5 +1,6 @@
 import { lchown, readdir, stat } from "node:fs/promises";
 import { join, sep } from "node:path";
+import { FatalError } from "../errors.ts";
 
 /** New file systems contain this folder. */
 export const LOST_AND_FOUND = "lost+found";
@@ -11,6 +12,18 @@ export const LOST_AND_FOUND = "lost+found";
 export async function handOver(directory: string, like: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = await stat(like);
-  for (const name of ["", ...(await readdir(directory, { recursive: true }))])
-    if (name.split(sep)[0] !== LOST_AND_FOUND) await lchown(join(directory, name), uid, gid);
+  try {
+    for (const name of ["", ...(await readdir(directory, { recursive: true }))])
+      if (name.split(sep)[0] !== LOST_AND_FOUND) await lchown(join(directory, name), uid, gid);
+  } catch (cause) {
+    // EINVAL: the user namespace has no such user.
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code !== "EPERM" && code !== "EINVAL") throw cause;
+    throw new FatalError(
+      "directoryUnusable",
+      `root may not give the files in ${directory} to user ${uid} (${code}). In a container it needs the capability CHOWN. ` +
+        "Run the command again with that capability, or as the replica's user with an empty directory",
+      { cause },
+    );
+  }
 }
