@@ -113,7 +113,11 @@ export function planLostMajority(view: View): Outcome {
   const remains = remainsOf(view);
   if (remains.lostVoters === undefined) return {};
   const { lost, lostVoters } = remains;
-  const what = `the disks of ${lostVoters.length} of ${recordedVoters(view).length} voters are lost, and with them the majority`;
+  const owners = `${lostVoters.length} of ${recordedVoters(view).length} voters`;
+  const what =
+    lostVoters.length === 1
+      ? `the disk of ${owners} is lost, and with it the majority`
+      : `the disks of ${owners} are lost, and with them the majority`;
   const recovery = proposeFrom(view, remains, view.input.status.clusterId!);
   if (recovery === undefined) return awaitDisks(view, remains, what);
   const { plan: confirmed, raiseRevision } = view.input.spec.recover ?? {};

@@ -105,7 +105,7 @@ steps:
 conditions:
   Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. The data may still be in slot 1, which the operator checks now"
+  Degraded: "True MajorityLost: the disk of 1 of 1 voters is lost, and with it the majority. The data may still be in slot 1, which the operator checks now"
 ---
 title: "a kept claim above the wanted slots is started, too, before the data counts as lost"
 given:
@@ -117,7 +117,7 @@ steps:
 conditions:
   Available: "False NoQuorum: 1 of 1 voters are down or know no leader: slot 0"
   Progressing: "Unknown NotObserved: no member answered the operator with a majority"
-  Degraded: "True MajorityLost: the disks of 1 of 1 voters are lost, and with them the majority. The data may still be in slot 1, which the operator checks now"
+  Degraded: "True MajorityLost: the disk of 1 of 1 voters is lost, and with it the majority. The data may still be in slot 1, which the operator checks now"
 ---
 title: "a copy that has served clients is not deleted when its replica stops"
 given:
