@@ -1,7 +1,6 @@
-import { ACCESS_ENDED } from "@rstore/proto/words/subjects";
 import type { AccessState } from "../apply/access-state.ts";
 import type { KeyRange } from "../mvcc/types.ts";
-import { isOfAccess, rightsUncertain } from "../runtime/access-errors.ts";
+import { accessEnded, isOfAccess, rightsUncertain } from "../runtime/access-errors.ts";
 import { ReplicaError, type WatchRequestTarget, type WatchStream } from "../runtime/replica-api.ts";
 import { judge, type Noted } from "./guarded-reads.ts";
 import type { IdentifiedCaller } from "./identities.ts";
@@ -78,9 +77,7 @@ export class GuardedWatches<Note> implements WatchStream<Note> {
   /** The caller opens its watches again, and learns which of them it may no longer have. */
   #end(why: string): never {
     this.close();
-    throw new ReplicaError("not-ready", `the caller's ${why}: watch again`, {
-      detail: { subject: ACCESS_ENDED },
-    });
+    throw accessEnded(why);
   }
 
   #check(rules: AccessState): void {

@@ -1,4 +1,4 @@
-import { WRONG_PASSWORD } from "@rstore/proto/words/subjects";
+import { ACCESS_ENDED, WRONG_PASSWORD } from "@rstore/proto/words/subjects";
 import { ReplicaError } from "./replica-api.ts";
 import type { Credentials } from "./request-context.ts";
 
@@ -60,6 +60,13 @@ export function loginMissing(certificateProblem: Credentials["certificateProblem
   return new ReplicaError("unauthenticated", message, {
     outcome: "not-applied",
     detail: { subject: "user" },
+  });
+}
+
+/** Ends a watch. `why` continues "the caller's". */
+export function accessEnded(why: string): ReplicaError {
+  return new ReplicaError("not-ready", `the caller's ${why}: watch again`, {
+    detail: { subject: ACCESS_ENDED },
   });
 }
 
