@@ -295,10 +295,10 @@ export const knownDifferences: readonly KnownDifference[] = [
     reason: "Go's client logs in whenever a watch connects again, and ends the watch if the login fails.",
   },
   {
-    call: "Any call with `WithRequireLeader`, at a member that has just started",
+    call: "A read or write with `WithRequireLeader`, at a member that has just started and knows no leader",
     etcd: "answers no call until it has a leader",
     rstore:
-      "the call waits for a leader like one without that option. Three election timeouts after the start, new calls get `no leader`",
+      "a read gets `no leader`, and Go's client retries it. A write of keys or leases, or a transaction, is handled as without that option. Three election timeouts after the start, these get `no leader`, too",
     reason: "A replica answers at once, so that it can report why it has no leader.",
   },
   {

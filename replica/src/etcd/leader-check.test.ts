@@ -39,3 +39,13 @@ it("a member that has just started refuses a write that requires a leader only w
   etcd.cutOff(true);
   await expect(put()).rejects.toThrow("etcdserver: no leader");
 });
+
+it("a member that has just started refuses a read that requires a leader at once", async () => {
+  const etcd = await startEtcdHarness();
+  onTestFinished(() => etcd.close());
+  etcd.forgetLeader("start");
+  for (const serializable of [true, false]) {
+    const read = etcd.kv.range({ key: Buffer.from("a"), serializable }, { headers: { hasleader: "true" } });
+    await expect(read).rejects.toThrow("etcdserver: no leader");
+  }
+});
