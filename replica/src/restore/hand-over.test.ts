@@ -18,10 +18,13 @@ function handOverAsRoot(code: string): Promise<void> {
   return handOver(directory, directory);
 }
 
-test.each(["EPERM", "EINVAL"])("root that may not change owners is told what it lacks (%s)", async (code) => {
+test.each([
+  ["EPERM", /to the owner \d+:\d+ .*capability CHOWN/],
+  ["EINVAL", /user namespace does not have/],
+])("the error says why root may not change the owner (%s)", async (code, message) => {
   await expect(handOverAsRoot(code)).rejects.toMatchObject({
     reason: "directoryUnusable",
-    message: expect.stringMatching(/to user \d+.*capability CHOWN/),
+    message: expect.stringMatching(message),
   });
 });
 

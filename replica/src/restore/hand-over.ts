@@ -16,14 +16,18 @@ export async function handOver(directory: string, like: string): Promise<void> {
     for (const name of ["", ...(await readdir(directory, { recursive: true }))])
       if (name.split(sep)[0] !== LOST_AND_FOUND) await lchown(join(directory, name), uid, gid);
   } catch (cause) {
-    // EINVAL: the user namespace has no such user.
     const { code } = cause as NodeJS.ErrnoException;
     if (code !== "EPERM" && code !== "EINVAL") throw cause;
+    const message =
+      code === "EPERM"
+        ? `root may not give the files in ${directory} to the owner ${uid}:${gid} (EPERM). In a container it needs the capability CHOWN. Run the command again with that capability`
+        : `${like} has an owner that this user namespace does not have (EINVAL). Run the command again outside of that namespace`;
     throw new FatalError(
       "directoryUnusable",
-      `root may not give the files in ${directory} to user ${uid} (${code}). In a container it needs the capability CHOWN. ` +
-        "Run the command again with that capability, or as the replica's user with an empty directory",
-      { cause },
+      `${message}, or as the replica's user with an empty directory`,
+      {
+        cause,
+      },
     );
   }
 }

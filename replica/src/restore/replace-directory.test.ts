@@ -180,7 +180,18 @@ test("a user without access to a directory is advised to be root, and not to tak
 test("a salvage without access to a directory asks only for the right to read it", async () => {
   const denied = Object.assign(new Error("denied"), { code: "EACCES", path: "/data/store" });
   vi.mocked(salvage).mockRejectedValueOnce(denied);
-  await expect(run("salvage", "/data", {})).rejects.toThrow(/\/data\/store: .* a user who may read there$/);
+  await expect(run("salvage", "/data", {})).rejects.toThrow(/\/data\/store: .* a user who may read there/);
+});
+
+test.each([
+  [0, /DAC_OVERRIDE$/],
+  [1000, /may read there$/],
+])("only root without access is told which capability it lacks (user %i)", async (uid, message) => {
+  const getuid = vi.spyOn(process, "getuid").mockReturnValue(uid);
+  onTestFinished(() => getuid.mockRestore());
+  const denied = Object.assign(new Error("denied"), { code: "EACCES", path: "/data/store" });
+  vi.mocked(salvage).mockRejectedValueOnce(denied);
+  await expect(run("salvage", "/data", {})).rejects.toThrow(message);
 });
 
 test("a mount point is refused with advice, and no copy stays beside it", async () => {

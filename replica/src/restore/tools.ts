@@ -62,7 +62,8 @@ function throwWithAccessAdvice(error: unknown, right: "read" | "write"): never {
   const cause = error instanceof FatalError && error.reason === "directoryUnusable" ? error.cause : error;
   const { code, path } = (cause ?? {}) as NodeJS.ErrnoException;
   if (code !== "EACCES" || path === undefined) throw error;
-  throw new FatalError("directoryUnusable", noAccessTo(path, right), { cause });
+  const forRoot = process.getuid?.() === 0 ? ". In a container, root needs the capability DAC_OVERRIDE" : "";
+  throw new FatalError("directoryUnusable", noAccessTo(path, right) + forRoot, { cause });
 }
 
 async function readJson<T>(input: AsyncIterable<Uint8Array>): Promise<T> {
