@@ -298,7 +298,7 @@ export const knownDifferences: readonly KnownDifference[] = [
     call: "A read or write with `WithRequireLeader`, at a member that has just started and knows no leader",
     etcd: "answers no call until it has a leader",
     rstore:
-      "a read gets `no leader`, and Go's client retries it. A write of keys or leases, or a transaction, is handled as without that option. Three election timeouts after the start, these get `no leader`, too",
+      "a read gets `no leader`, and Go's client retries it. A write of keys or leases, or a transaction with more than serializable reads, is handled as without that option. Three election timeouts after the start, these get `no leader`, too",
     reason: "A replica answers at once, so that it can report why it has no leader.",
   },
   {

@@ -46,7 +46,7 @@ function addRoutes(router: ConnectRouter, calls: EtcdCalls, parts: EtcdParts): v
   for (const { method, run } of calls.unary) {
     router.rpc(method, (request, context) =>
       answerCall(context, options, (_, call) => {
-        if (needsLeader(context)) assertLeader(api, method);
+        if (needsLeader(context)) assertLeader(api, method, request);
         return run(request, call);
       }),
     );

@@ -187,8 +187,8 @@ function* answerers(
     const answered = {
       ...baseOf(method),
       run: async (plain: PlainRequest) => {
-        if (needsLeader(plain)) assertLeader(parts.api, method);
         const request = await readMessage(method.input, plain, parts);
+        if (needsLeader(plain)) assertLeader(parts.api, method, request);
         if (encoded !== undefined) return jsonParts(await encoded.json(request, plain.options));
         const response = await run(request, plain.options);
         if (method === KV.method.put) {

@@ -7,7 +7,6 @@ import type {
   PutResponse,
   RangeRequest,
   RangeResponse,
-  RequestOp,
   TxnRequest,
   TxnResponse,
 } from "@rstore/proto/etcd/rpc";
@@ -117,8 +116,7 @@ export class KvCalls {
     call: CallOptions,
     encoder: RangeEncoder | undefined,
   ): Promise<TxnParts> {
-    const isSerializable = [...request.success, ...request.failure].every(readsSerializably);
-    return this.#read(operation, isSerializable, call, async (reader, revision) => {
+    return this.#read(operation, isSerializableTxn(request), call, async (reader, revision) => {
       const header = headerFrom(this.#parts.api.answerState());
       const plan = reader.state.planTxn(operation);
       if ("reason" in plan) throw replicaErrorFromRefusal(plan);
@@ -221,8 +219,11 @@ function at(range: RangeOperation, revision: bigint): RangeOperation & { readonl
   return { ...range, revision: range.revision ?? revision };
 }
 
-function readsSerializably({ request }: RequestOp): boolean {
-  return request.case === "requestRange" && request.value.serializable;
+/** Whether a member answers the transaction from its own data, without the leader. */
+export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].every(
+    ({ request }) => request.case === "requestRange" && request.value.serializable,
+  );
 }
 
 function checkPutKeys(step: TxnStep): void {

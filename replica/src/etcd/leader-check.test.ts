@@ -49,3 +49,15 @@ it("a member that has just started refuses a read that requires a leader at once
     await expect(read).rejects.toThrow("etcdserver: no leader");
   }
 });
+
+it("a member that has just started refuses a transaction at once only if it would answer from its own data", async () => {
+  const etcd = await startEtcdHarness();
+  onTestFinished(() => etcd.close());
+  etcd.forgetLeader("start");
+  const txn = (serializable: boolean) => {
+    const request = { case: "requestRange", value: { key: Buffer.from("a"), serializable } } as const;
+    return etcd.kv.txn({ success: [{ request }] }, { headers: { hasleader: "true" } });
+  };
+  await expect(txn(true)).rejects.toThrow("etcdserver: no leader");
+  await expect(txn(false)).resolves.toMatchObject({ succeeded: true });
+});

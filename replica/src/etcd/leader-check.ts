@@ -1,16 +1,16 @@
-import type { DescMethod } from "@bufbuild/protobuf";
-import { Auth, KV, Lease } from "@rstore/proto/etcd/rpc";
+import { type DescMethod, isMessage, type Message } from "@bufbuild/protobuf";
+import { Auth, KV, Lease, TxnRequestSchema } from "@rstore/proto/etcd/rpc";
 import { Election } from "@rstore/proto/etcd/v3election";
 import { Lock } from "@rstore/proto/etcd/v3lock";
 import type { ReplicaApi } from "../runtime/replica-api.ts";
 import { etcdError } from "./errors.ts";
+import { isSerializableTxn } from "./kv-calls.ts";
 
 const CHECK_EVERY_MS = 100;
 
 const writes: ReadonlySet<DescMethod> = new Set([
   KV.method.put,
   KV.method.deleteRange,
-  KV.method.txn,
   KV.method.compact,
   Lease.method.leaseGrant,
   Lease.method.leaseRevoke,
@@ -21,16 +21,21 @@ const writes: ReadonlySet<DescMethod> = new Set([
 
 /**
  * Refuses a unary call that requires a leader if the member knows none. Two cases have the grace period of a stream:
- * - The call is a write, and the member is starting. Unlike an etcd, it accepts connections before it knows the leader.
+ * - The member is starting, and the call is a write or a transaction that waits for the leader. Unlike an etcd, a replica
+ *   accepts connections before it knows the leader.
  *   Reads have no grace period: Go's client retries them, and a serializable read would return old data without waiting.
  * - The call is a login. Go's client logs in whenever a watch connects again, and ends the watch if the login fails.
  */
 export function assertLeader(
   api: Pick<ReplicaApi, "answerState" | "isLongCutOff" | "isStarting">,
   method: DescMethod,
+  request: Message,
 ): void {
   if (api.answerState().leaderId !== 0n) return;
-  const hasGrace = (api.isStarting() && writes.has(method)) || method === Auth.method.authenticate;
+  const goesToLeader = isMessage(request, TxnRequestSchema)
+    ? !isSerializableTxn(request)
+    : writes.has(method);
+  const hasGrace = (api.isStarting() && goesToLeader) || method === Auth.method.authenticate;
   if (!hasGrace || api.isLongCutOff()) throw etcdError("noLeader");
 }
 

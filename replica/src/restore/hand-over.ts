@@ -18,16 +18,11 @@ export async function handOver(directory: string, like: string): Promise<void> {
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (code !== "EPERM" && code !== "EINVAL") throw cause;
-    const message =
+    const advice =
       code === "EPERM"
         ? `root may not give the files in ${directory} to the owner ${uid}:${gid} (EPERM). In a container it needs the capability CHOWN. Run the command again with that capability`
         : `${like} has an owner that this user namespace does not have (EINVAL). Run the command again outside of that namespace`;
-    throw new FatalError(
-      "directoryUnusable",
-      `${message}, or as the replica's user with an empty directory`,
-      {
-        cause,
-      },
-    );
+    const message = `${advice}, or as the replica's user with an empty directory`;
+    throw new FatalError("directoryUnusable", message, { cause });
   }
 }
